@@ -17,7 +17,7 @@ type marketView struct {
 	Series     *seriesView
 	Delivered  delivery
 	Steady     *steadiness
-	Idle       meterList // meters that earn nothing, with the counts of all
+	Idle       meterList // meters that need attention, with the counts of all
 	Oracles    []oracleRow
 	Disputes   []api.Dispute
 	Ended      []api.Dispute // the newest first

@@ -132,7 +132,7 @@ func (m membersView) Lead() string {
 	name := m.Frame.Person(first.Payer)
 	switch {
 	case m.Frame.Some(first.Receivable):
-		return name + " has no money left and owes " + m.Frame.Amount(first.Receivable) + "."
+		return name + " owes " + m.Frame.Amount(first.Receivable) + " and has " + m.Frame.Amount(first.Balance) + "."
 	case first.LastsMs != nil && m.Frame.ShowsGateways():
 		return "The money of " + name + " ends first: it lasts for " + m.Frame.Lasts(first.LastsMs) + "."
 	}

@@ -13,7 +13,7 @@ import (
 type metersView struct {
 	Frame  frame
 	Of     choice // the market, provider or payer whose meters they are
-	Idle   bool   // only those that earn nothing
+	Idle   bool   // only those that are silent, or whose readings do not count
 	Meters meterList
 	Next   string // address of the next page
 	All    string // address of the same list with all meters

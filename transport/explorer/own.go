@@ -74,7 +74,7 @@ func (o *ownView) readUnpaid(v *visit) {
 	}
 	if f.Some(position.Totals.Receivable) {
 		o.Unpaid = append(o.Unpaid, unpaid{
-			Cause: "A payer has no money", Prospect: "They are paid after its next deposit.",
+			Cause: "A payer lacks money", Prospect: "They are paid after its next deposit.",
 			Units: v.receivableUnits(f, list.Meters), Worth: f.Amount(position.Totals.Receivable),
 		})
 	}
@@ -148,6 +148,14 @@ func (v *visit) receivableUnits(f frame, meters []api.Meter) string {
 		said = append(said, f.Measured(unit.Shift(sums[name], -oracle.MaxDecimals), name))
 	}
 	return strings.Join(said, " and ")
+}
+
+// Unsettled is the price of the readings that have counted, and are not in the month's figures yet.
+func (o *ownView) Unsettled() string {
+	if o.Payer != nil {
+		return o.Payer.Unsettled
+	}
+	return o.Earnings.Position.Totals.Unsettled
 }
 
 func (o *ownView) verdict() string {

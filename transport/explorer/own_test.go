@@ -53,3 +53,22 @@ func TestPaidOutIsWhatReachedTheBank(t *testing.T) {
 	a["/v1/treasury/withdrawals"] = api.Withdrawals{Withdrawals: append([]api.Withdrawal{{Requested: api.Moment{At: pageTime + 2}}}, list...)}
 	lacks(t, signedIn(aProvider, a, nil), "came back")
 }
+
+func TestAPayerWithTooLittleMoneyIsNotCalledEmpty(t *testing.T) {
+	a := quietCluster()
+	position := api.PayerPosition{Payer: "city", Balance: "650", Receivable: "900"}
+	a["/v1/payers/city/position"] = position
+	contains(t, wordsOf(signedIn(aPayer, a, nil)), "6.50 EUR are left.", "Providers wait for 9.00 EUR.", "write payer/city in the text")
+	if (payerView{Position: position}).HasSpareMoney() {
+		t.Error("she is offered a payout")
+	}
+}
+
+func TestAMemberHearsOfReadingsBeforeTheirSettlement(t *testing.T) {
+	a := quietCluster()
+	a[string(api.GetDelivered)] = api.Delivered{Zone: "UTC"}
+	a["/v1/providers/sunny/position"] = api.Position{Totals: api.PositionTotals{Available: "0", Unsettled: "297"}}
+	a["/v1/payers/city/position"] = api.PayerPosition{Balance: "5000", Unsettled: "300"}
+	contains(t, signedIn(aProvider, a, nil), "Readings for 2.97 EUR have counted.")
+	contains(t, signedIn(aPayer, a, nil), "Readings for 3.00 EUR have counted.")
+}

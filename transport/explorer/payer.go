@@ -76,6 +76,11 @@ func (v *visit) deposits(payer string, days []api.StatementPart) (out []api.Move
 // Lead says how long the money lasts.
 func (p payerView) Lead() string { return p.Frame.lasting(p.Position, p.Deals.Owes) }
 
+// HasSpareMoney reports whether the payer has money that nobody waits for.
+func (p payerView) HasSpareMoney() bool {
+	return isAbove(p.Position.Balance, total(p.Position.Receivable, p.Position.Unsettled, p.Deals.Owes))
+}
+
 // lasting says how long the money of a payer lasts, who may owe payouts or debits.
 func (f frame) lasting(p api.PayerPosition, owes string) string {
 	switch {
@@ -84,7 +89,7 @@ func (f frame) lasting(p api.PayerPosition, owes string) string {
 	case f.Some(owes):
 		return "The account owes " + f.Amount(owes) + " for payouts or debits. Only money beyond that pays providers."
 	case f.Some(p.Receivable):
-		return "The account is empty, and providers wait for " + f.Amount(p.Receivable) + "."
+		return "Providers wait for " + f.Amount(p.Receivable) + ". A settlement is paid only when the balance covers all of it."
 	case !f.ShowsGateways(): // claims come once a month, so there is no present rate
 		return f.Amount(p.Balance) + " are left for further claims."
 	case p.LastsMs == nil:

@@ -23,7 +23,7 @@ type providerView struct {
 	Delivered  delivery
 	Meters     meterList
 	MoreMeters string      // address of the page with the next ones
-	Idle       []api.Meter // some of those that earn nothing
+	Idle       []api.Meter // some of those that need attention
 	Months     []month     // the newest first
 	Chart      template.HTML
 	Conditions []api.Condition // on which the provider can act
