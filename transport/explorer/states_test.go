@@ -86,7 +86,7 @@ func TestEarningsOfAProvider(t *testing.T) {
 	}
 	a["/v1/statements/sunny"] = api.Statement{Account: "sunny", Sums: sums, Months: []api.StatementPart{{Period: "2026-11", Sums: sums}}}
 	text := a.page(t, "/providers/sunny")
-	for _, want := range []string{"900.00 EUR earned in all", `data-l="Earned">900.00 EUR</td>`, `data-l="From the treasury">777.00 EUR</td>`, `data-l="Withdrawn">50.00 EUR</td>`, "--amount 1234.50"} {
+	for _, want := range []string{"900.00 EUR booked in all", `data-l="Booked">900.00 EUR</td>`, `data-l="From the treasury">777.00 EUR</td>`, `data-l="Paid out">0.00 EUR</td>`, "--amount 1234.50"} {
 		if !strings.Contains(text, want) {
 			t.Errorf("the page lacks %q", want)
 		}

@@ -25,7 +25,7 @@ var questions = []struct {
 	{
 		provider, "Where is my money?",
 		[]string{"/members", "/providers/" + provider},
-		`[\d,]+\.\d\d EUR earned in all`,
+		`[\d,]+\.\d\d EUR booked in all`,
 		"explain provider/" + provider, `([\d,]+\.\d\d) EUR available, ([\d,]+\.\d\d) held`,
 	},
 	{provider, "Did my readings count?", []string{"/members", "/providers/" + provider}, `\d kWh[\s\S]*?(Counted|Being checked|Earned nothing|Not reporting)`, "", ""},
