@@ -306,7 +306,7 @@ func TestSystemViewsOfOwedMoney(t *testing.T) {
 	v.page("sunny", "/", "not: 270")
 	v.page("city", "/", "The account payer/city owes 270 BLOCK", "Who can act: the payer, and the admins, who record deposits. What to do tallyvault explain payer/city")
 	v.page("city", "/payers/city", "The account owes 270 BLOCK for payouts or debits, and providers wait for 25 BLOCK",
-		"Debit of city another one Reference wrong 2 270 BLOCK Owed", "Debit of city <i>wrong</i> deposit Reference wrong 1 5,099,950 BLOCK Debited", "Paid in Debited Spent")
+		"Debit of city another one Reference wrong 2 270 BLOCK Owed", "Debit of city <i>wrong</i> deposit Reference wrong 1 5,099,950 BLOCK Debited", "Cost Paid in Debited Booked")
 
 	v.Threshold(&fsm.Debit{Account: "provider/windy", Amount: fsm.Amount{Lo: 1_001}, Reference: "fee 1", Note: "fee"})
 	v.page("windy", "/", "Nothing can be paid out while 1,001 BLOCK are owed.", "not: Get paid")

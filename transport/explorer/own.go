@@ -178,3 +178,19 @@ func (o *ownView) lead() string {
 	}
 	return ""
 }
+
+// readReturns adds the member's transfers that came back, until she asks for the next one.
+func (n *nowView) readReturns(v *visit) {
+	f := n.Frame
+	list := newer(v, api.GetWithdrawals, stale("account", f.Reader.Role+"/"+f.Reader.Principal, "limit", decimalText(listedJobs))).Withdrawals
+	for _, w := range list {
+		if w.Returned == nil || list[0].Requested.At > w.LatestAt() {
+			continue
+		}
+		n.Jobs.add(job{
+			Object: paymentObject(w.ID), Link: f.TransferLink(w), Title: "A transfer to you came back", Mine: true,
+			Line:   "The money is in your balance again. Check the bank account before the next payout: “" + w.Payee + "”.",
+			Amount: f.Amount(cmp.Or(w.Returned.Amount, w.Amount)), Since: w.Returned.At,
+		})
+	}
+}

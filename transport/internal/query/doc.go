@@ -20,6 +20,7 @@
 //	meters.go                        meters, with what became of the newest reading of each
 //	readings.go, signedreading.go    open and single readings, and the commands that submitted them
 //	closedreadings.go, rejected.go   the closed readings of a meter or provider
+//	revisions.go                     what disputes have restored to a settlement, or refunded
 //	settlements.go, disputes.go, accounts.go   money between payers and providers
 //	metersettlements.go   the settlements of a meter, also released ones
 //	claims.go claimrows.go           results by month of delivery with their money, and their rows
