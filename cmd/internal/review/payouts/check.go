@@ -13,6 +13,7 @@ import (
 	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/claim"
 	"github.com/tallyvault/tallyvault/internal/decimal"
+	"github.com/tallyvault/tallyvault/internal/quoted"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/treasury"
 )
@@ -217,7 +218,11 @@ func (b Books) cautions(w api.Withdrawal) (found []Finding) {
 
 // Describe returns the amount, the account and the address of a transfer.
 func Describe(w api.Withdrawal, money phrase.Money) string {
-	return fmt.Sprintf("%s from %s to %+q", money.Amount(w.Amount), w.Account, w.Payee)
+	source := w.Account
+	if treasury.AccountID(w.Account).IsPayee() {
+		source = "the treasury for " + w.Account
+	}
+	return fmt.Sprintf("%s from %s to %s", money.Amount(w.Amount), source, quoted.Text(w.Payee))
 }
 
 const claimsUnknown = "NOT COMPARED with the claims whose money it may take, since no node has stated them"

@@ -11,6 +11,7 @@ import (
 	"github.com/tallyvault/tallyvault/cmd/internal/review/banklines"
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/fsm/phrase"
 	"github.com/tallyvault/tallyvault/internal/claim"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/client/command"
@@ -200,5 +201,12 @@ func TestPayoutsWithoutARequestShareTheirAccount(t *testing.T) {
 	books.Waiting, books.Accounts[sunny] = nil, api.Account{Balance: "15000", Owed: "5001"}
 	if got := held(books); !strings.HasPrefix(got, "0: provider/sunny has only 99.99") {
 		t.Error("with a fine:", got)
+	}
+}
+
+func TestATransferNamesWhoPaysAndKeepsTheLettersOfAName(t *testing.T) {
+	got := Describe(api.Withdrawal{Account: "payee/rosa", Amount: "238", Payee: "Rosa Müller"}, phrase.Money{})
+	if !strings.HasSuffix(got, ` from the treasury for payee/rosa to "Rosa Müller"`) {
+		t.Error(got)
 	}
 }
