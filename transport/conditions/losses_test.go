@@ -54,6 +54,16 @@ func TestCatchUpWaits(t *testing.T) {
 	v.expectCause("has covered its time")
 }
 
+func TestACatchUpAfterTheEndOfItsMeterIsLost(t *testing.T) {
+	v := newVillage(t, nil)
+	v.decide(accept, 1_000)
+	v.decide(accept, 19_000)
+	v.do("ann", fsm.TypeSetMeters, fsm.SetMeters{
+		ThresholdHeader: headerFor(v.View()), Meters: []fsm.MeterChange{{Meter: "roof", Until: new(v.now + 3_600_000)}},
+	})
+	v.expect(api.MeterNotCounting, "18.000 kWh", "never paid", "not: not lost")
+}
+
 func TestSilentMeterStillShowsItsCatchUp(t *testing.T) {
 	v := newVillage(t, nil)
 	v.decide(accept, 1_000)

@@ -184,6 +184,8 @@ func (b Backlog) prospect() string {
 		return "if the jump stays, they may exclude it, so compare the value with the meter's display"
 	case b.fits():
 		return "the next accepted reading covers the units, unless oracles exclude them"
+	case b.meter.Until != 0 && b.outlook.FitsAt > b.meter.Until:
+		return "the meter ends before the units fit, so they are never paid unless the admins move its end past " + Date(b.outlook.FitsAt)
 	case b.outlook.FitsAt == 0:
 		return "the units wait until the admins raise the capacity or oracles exclude the surplus, " +
 			"so compare the value with the meter's display"
