@@ -35,10 +35,10 @@ func addChangeAndRetire(s scene) {
 	ann.beginsOn("/meters/roof", "Correct the start", "start-meter", "start", "900.5", "counts-from", "2h ago")
 	s.decides(ann, "start-meter", "900.5 kWh")
 
-	ann.beginsOn("/meters/roof", "Retire the meter", "retire-meter")
+	ann.beginsOn("/meters/roof", "Retire the meter", "retire-meter", "until", "now")
 	ann.press("retire-meter", "read on this computer")
 	ann.press("cancel", "Nothing was signed.", "Retire the meter")
-	ann.begin("retire-meter")
+	ann.begin("retire-meter", "until", "now")
 	s.decides(ann, "retire-meter", "roof")
 	ann.sees("/meters/roof", "Retired")
 }

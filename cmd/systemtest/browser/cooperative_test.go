@@ -147,7 +147,7 @@ func (c *cooperative) exchangeDevice() {
 	c.read("roof", 1, 6, 0)
 	c.read("roof", 1, 9, 10)
 	c.read("roof", 1, 12, 20)
-	c.ann.sees("/", "roof", "Record the new meter")
+	c.ann.sees("/", "roof", "Exchange the device")
 	c.ann.begin("exchange") // the cluster knows the first value of the new device
 	if first := value[string](c.t, c.ann.tab, `document.querySelector("[name=register]").value`); first != "0" {
 		c.t.Errorf("the form proposes %q as the first value", first)
