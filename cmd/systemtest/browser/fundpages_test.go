@@ -12,7 +12,7 @@ import (
 
 // lookAtFund opens the pages of each role, after the demo has paid its month.
 func lookAtFund(t *testing.T, s *site, month string) {
-	noise := regexp.MustCompile(`free to spend|7 days|Payers hold|earns? nothing|present rate|could not read`)
+	noise := regexp.MustCompile(`free to spend|7 days|Payers hold|earns? nothing|needs? attention|present rate|could not read`)
 	hash := regexp.MustCompile(`read aloud: (.+)`).FindStringSubmatch(s.shell(t).Expect(0, "genesis verify genesis.json"))[1]
 	kivu := "claims/grant/kivu/" + month
 	for name, pages := range map[string]map[string]string{
