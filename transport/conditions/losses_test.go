@@ -207,3 +207,12 @@ func TestJournalReadsAreBounded(t *testing.T) {
 		}
 	}
 }
+
+func TestRestoredUnitsAreNotLostAfterEarlierExclusions(t *testing.T) {
+	h := meterHistory{base: 1, excluded: 600}
+	for _, c := range []struct{ excluded, lost uint64 }{{900, 300}, {700, 100}, {600, 0}} {
+		if h = h.next(oracle.Meter{BaseMeasuredAt: 2, Excluded: c.excluded}, 0); h.lost != c.lost {
+			t.Errorf("with %d excluded units, %d are lost, want %d", c.excluded, h.lost, c.lost)
+		}
+	}
+}

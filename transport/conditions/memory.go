@@ -74,6 +74,10 @@ func (h meterHistory) next(m oracle.Meter, now int64) meterHistory {
 		h.lost = m.Excluded - min(m.Excluded, h.excluded)
 		h.base, h.excluded = m.BaseMeasuredAt, m.Excluded
 	}
+	if m.Excluded < h.excluded { // a dispute has restored some
+		h.lost -= min(h.lost, h.excluded-m.Excluded)
+		h.excluded = m.Excluded
+	}
 	return h
 }
 
