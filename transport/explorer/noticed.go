@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/tallyvault/tallyvault/fsm/genesis"
+	"github.com/tallyvault/tallyvault/internal/advice"
 	"github.com/tallyvault/tallyvault/transport/api"
 	"github.com/tallyvault/tallyvault/transport/conditions"
 	"github.com/tallyvault/tallyvault/transport/internal/waiting"
@@ -98,7 +99,7 @@ func (n *nowView) addAbout(v *visit, kind string, c api.Condition) {
 // conditionJob converts a condition. It has a command only if no form and no page does its work.
 func (f frame) conditionJob(c concern, mine bool) job {
 	j := job{Link: c.Link, Since: c.Since, Mine: mine, Urgent: c.Severity == api.Critical, Actor: cmp.Or(c.WhoName, c.Who, c.Actor)}
-	if words, _, hasCommand := strings.Cut(c.Sentence, ": tallyvault treasury unpause "); hasCommand && f.HasButtons() {
+	if words, _, hasCommand := strings.Cut(c.Sentence, ": "+advice.Program+" treasury unpause "); hasCommand && f.HasButtons() {
 		c.Sentence = words + "." // the treasury's page has the button
 	}
 	j.Title, j.Line = firstClause(f.Named(c.Sentence))

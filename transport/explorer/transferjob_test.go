@@ -80,7 +80,7 @@ func TestOnlyTheTakerGetsHerFileAgain(t *testing.T) {
 	} {
 		job := jobOf(api.Withdrawal{State: "sent", Reference: sepaID + "-0001", TakenBy: taker, Document: rest}, Config{Read: node.read})
 		last := job.Buttons[len(job.Buttons)-1]
-		got := last.Button + ":" + strings.TrimSuffix(strings.TrimPrefix(last.Link, "tallyvault treasury payouts --format sepa"), " --out FILE")
+		got := last.Button + ":" + strings.Replace(strings.TrimPrefix(last.Link, "tallyvault treasury payouts --format sepa"), " --out FILE", "", 1)
 		if got != want || job.Line != "Taken to the bank by "+taker+"." || job.Warning != "" {
 			t.Errorf("taken by %s: %q, %+v", taker, got, job)
 		}

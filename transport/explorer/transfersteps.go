@@ -98,20 +98,20 @@ func (f frame) downloads(w api.Withdrawal, iban func() string) (list []*suggesti
 		if kind == "file" && iban() != "" {
 			command = command.With("iban", iban())
 		}
-		list = append(list, f.labelled(title, command.With("out", "FILE").String()))
+		list = append(list, f.labelled(title, command.String()))
 	}
 	id := cmp.Or(w.Document, bankname.FileOf(w.Reference))
 	month, _ := bankname.ClaimOf(w.Reference)
 	switch {
 	case bankname.IsList(id):
-		add("list", advice.Command("treasury payouts").With("format", "csv").With("again", id))
+		add("list", advice.Command("treasury payouts").With("format", "csv").With("again", id).With("out", "FILE"))
 	case id != "" && id != bankname.AnyList:
-		add("file", advice.Command("treasury payouts").With("format", "sepa").With("again", id))
+		add("file", advice.Command("treasury payouts").With("format", "sepa").With("again", id).With("out", "FILE"))
 	case month != "":
 		if id == "" && bankname.Euros(f.money) && len(treasury.IBANs(w.Payee)) > 0 {
-			add("file", advice.Command("claim pay").With("month", month).With("format", "sepa"))
+			add("file", advice.Command("claim pay").With("month", month).With("format", "sepa").With("out", "FILE"))
 		}
-		add("list", advice.Command("claim pay").With("month", month))
+		add("list", advice.Command("claim pay").With("month", month).With("out", "FILE"))
 	}
 	return list
 }
