@@ -63,8 +63,9 @@ func (o *ownView) readUnpaid(v *visit) {
 	for _, m := range position.Markets {
 		if float(m.ExcludedUnits) > 0 {
 			o.Unpaid = append(o.Unpaid, unpaid{
-				Cause: "Excluded by the oracles", Prospect: "Of all months, on your present devices. A dispute can claim them while their settlement is held.",
-				Units: f.Measured(m.ExcludedUnits, m.Unit),
+				Cause:    "Excluded by the oracles",
+				Prospect: "In market " + m.Market + ", of all months, on your present devices. A dispute can claim them while their settlement is held.",
+				Units:    f.Measured(m.ExcludedUnits, m.Unit),
 			})
 		}
 	}

@@ -139,8 +139,8 @@ func (k MeterComparison) retiredCatchUp(m api.Meter, units api.Uint64) string {
 		stake = k.atMarketsPrice(m, units, uint64(market.UnitPrice))
 	}
 	return fmt.Sprintf("This FORFEITS %s that oracles accepted, and that wait until they fit the capacity of meter %s, "+
-		"unless a reading that is measured by its end credits them.%s This says when they fit: tallyvault explain meter/%s",
-		QuantityOf(m, units), m.Meter, stake, phrase.Quote(m.Meter))
+		"unless a reading that is measured by its end credits them.%s The meter's page, and explain, say when they fit.",
+		QuantityOf(m, units), m.Meter, stake)
 }
 
 // exchangedClaims adds the cautions of a rebase, if its meter has an agreement.
