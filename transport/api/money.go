@@ -30,6 +30,7 @@ type Settlement struct {
 	Disputed       string    `json:"disputed,omitempty" doc:"part of the gross that open disputes concern; the rest is released on time"`
 	Refunded       string    `json:"refunded,omitempty" doc:"part of the gross that the payer got back after disputes"`
 	DisputedUnits  Uint64    `json:"disputed_units,omitempty" doc:"the register units of disputed"`
+	ReclaimedUnits Uint64    `json:"reclaimed_units,omitempty" doc:"excluded units that no new dispute can claim, since one concerns them, has restored them or was denied; absent once it is released and has no open dispute"`
 	RefundedUnits  Uint64    `json:"refunded_units,omitempty" doc:"the register units of refunded; absent once it is released and has no open dispute"`
 	Corrected      string    `json:"corrected,omitempty" doc:"part of the gross that corrections clawed back after its release, collected or not"`
 	ToRelease      string    `json:"to_release,omitempty" doc:"what the provider gets when the dispute window ends: the net amount without that part"`

@@ -12,8 +12,9 @@ import (
 
 // disputable is a settlement that the reader can still dispute.
 type disputable struct {
-	Credited, Excluded string // with their unit; Excluded is "" for none
-	Buttons            []*suggestion
+	Credited            string // with their unit
+	Excluded, Reclaimed string // likewise, or "" for none
+	Buttons             []*suggestion
 }
 
 // disputable returns nil if the reader has no button for a settlement.
@@ -31,8 +32,13 @@ func (v *visit) disputable(f frame, s *api.Settlement, waits []api.Wait) *disput
 	if s.ExcludedAfter > s.ExcludedBefore {
 		excluded := s.ExcludedAfter - s.ExcludedBefore
 		out.Excluded = f.Units(excluded, m.Decimals, m.Unit)
-		all := typable(uint64(*s.Delta+excluded), m)
-		out.Buttons = append(out.Buttons, f.Command("tallyvault dispute open %s --owed %s --reason excluded", name, all))
+		if s.ReclaimedUnits > 0 {
+			out.Reclaimed = f.Units(s.ReclaimedUnits, m.Decimals, m.Unit)
+		}
+		if s.ReclaimedUnits < excluded {
+			all := typable(uint64(*s.Delta+excluded), m)
+			out.Buttons = append(out.Buttons, f.Command("tallyvault dispute open %s --owed %s --reason excluded", name, all))
+		}
 	}
 	if credited > 0 {
 		out.Buttons = append(out.Buttons,

@@ -75,3 +75,16 @@ func TestASettledReadingLeadsToItsSettlement(t *testing.T) {
 	a["/v1/explain/it"] = api.Explanation{Object: "reading/energy/9", Reading: &api.Reading{}, Related: []string{"meter/barn", "settlement/energy/7"}}
 	contains(t, actingPage(a, nil, "/find?q=it"), `<a href="/settlements/energy/7">See Other`)
 }
+
+func TestClaimedUnitsAreNotOfferedAgain(t *testing.T) {
+	for reclaimed, isOffered := range map[api.Uint64]bool{2000: true, 2125: false} {
+		a, path := settlementAnswers("sunny", "provider", api.Wait{For: api.WaitWindow}), string(api.GetSettlement.Of("energy", 7))
+		s := a[path].(api.OneSettlement)
+		s.ReclaimedUnits = reclaimed
+		a[path] = s
+		page := actingPage(a, nil, "/settlements/energy/7")
+		if !strings.Contains(page, "Disputes have already claimed <b>2") || strings.Contains(page, "--reason excluded") != isOffered {
+			t.Errorf("with %d claimed units, want %t for the button: %s", reclaimed, isOffered, page)
+		}
+	}
+}

@@ -71,6 +71,7 @@ func settlementOf(s State, set oracle.Settlement) api.Settlement {
 		Gross: set.Gross.String(), Fee: set.Fee.String(), Net: set.Net.String(), Rehearsal: set.Rehearsal, Height: new(api.Uint64(set.Height)),
 		Disputes: set.Disputes, Restores: api.Uint64(set.Restores), Agreed: set.Agreed, MeanPrice: s.Oracle().Series(set.Market).Governs(set.ToMeasuredAt),
 	}
+	out.ReclaimedUnits = api.Uint64(set.Reclaimed)
 	if set.Disputed.Units > 0 {
 		out.Disputed, out.DisputedUnits = set.Disputed.Gross.String(), api.Uint64(set.Disputed.Units)
 	}
@@ -124,7 +125,7 @@ func Settlement(s State, reader rights.Reader, in *NumberedInput) (api.OneSettle
 	if live, open := s.Oracle().Settlement(in.Market, in.number()); open {
 		now := settlementOf(s, live)
 		out.Disputed, out.Disputes, out.ToRelease = now.Disputed, now.Disputes, now.ToRelease
-		out.DisputedUnits, out.RefundedUnits = now.DisputedUnits, now.RefundedUnits
+		out.DisputedUnits, out.RefundedUnits, out.ReclaimedUnits = now.DisputedUnits, now.RefundedUnits, now.ReclaimedUnits
 		out.Agreed, out.ReleaseHeight = now.Agreed, cmp.Or(now.ReleaseHeight, out.ReleaseHeight)
 	}
 	out.Refunded = unlessZero(history.Refunded)

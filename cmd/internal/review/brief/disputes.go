@@ -44,6 +44,9 @@ func (w Writer) newDispute(b *fsm.Dispute, row fsm.DisputedSettlement) item {
 	}
 	s, settled := w.scaleOfMeter(found.Meter), uint64(*found.Delta)
 	difference := max(settled, row.Owed) - min(settled, row.Owed)
+	if b.Reason == oracle.WronglyExcluded {
+		difference -= min(difference, uint64(found.ReclaimedUnits))
+	}
 	it.amount = shareOf(found.Gross, difference, settled)
 	it.estimated = true
 	stake := s.of(difference)
