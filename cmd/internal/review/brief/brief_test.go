@@ -116,6 +116,17 @@ func TestAnAdmissionStatesItsCost(t *testing.T) {
 	}
 }
 
+func TestASecondClaimStatesOnlyTheRest(t *testing.T) {
+	w, id := writer(), Numbered{"energy", 7}
+	s, _ := w.Objects.Settlements.get(id)
+	s.ExcludedAfter, s.ReclaimedUnits = 300_000, 200_000
+	w.Objects.Settlements.Set(id, s)
+	r := reviewed(t, w, withHeader(&fsm.Dispute{Market: "energy", Reason: "excluded", Disputes: []fsm.DisputedSettlement{{Settlement: 7, Owed: 340_000}}}))
+	if got := r.Terminal(false); !strings.Contains(got, "100 kWh, about 12.00 EUR") {
+		t.Error(got)
+	}
+}
+
 func TestAgreeingStatesWhoPays(t *testing.T) {
 	for reason, want := range map[string]string{
 		"excluded":      "city pays sunny up to 3.36 EUR more",
