@@ -72,11 +72,18 @@ func (s energySeries) dayName(ago int) string {
 	return name
 }
 
+// axisUnitLetters is the length of a unit for which the axis of a chart has room.
+const axisUnitLetters = 4
+
 // Chart draws the units of each day. It is empty if there are none.
 func (s energySeries) Chart() template.HTML {
 	list := s.dayBars(chartDays, unitsOf)
 	return bars(list, 120, "Delivered on each of the last 30 days, in "+s.Unit, func(n float64) string {
-		return phrase.Quantity(strconv.FormatFloat(n, 'f', -1, 64), s.Unit)
+		label := phrase.Quantity(strconv.FormatFloat(n, 'f', -1, 64), s.Unit)
+		if counted := s.Unit[strings.LastIndex(s.Unit, " ")+1:]; len(counted) > axisUnitLetters {
+			return strings.TrimSuffix(label, " "+counted) // the figures above the chart name it
+		}
+		return label
 	})
 }
 

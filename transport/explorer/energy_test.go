@@ -128,3 +128,10 @@ func TestTheOwnProgramKnowsItsComputersZone(t *testing.T) {
 		}
 	}
 }
+
+func TestAnAxisOmitsALongUnit(t *testing.T) {
+	for unit, want := range map[string]string{"kWh": ">5 kWh</text>", "impressions": ">5</text>"} {
+		_, markup := energyPage(t, "/markets/energy", "", oneDay(unit))
+		contains(t, markup, want)
+	}
+}

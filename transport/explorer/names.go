@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"maps"
 	"reflect"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -108,6 +109,19 @@ func (f frame) Names(id string) string {
 		return ""
 	}
 	return id
+}
+
+// partyAccount matches the account of a provider or payer as a word of a sentence.
+var partyAccount = regexp.MustCompile(` (provider|payer)/[\w.-]*\w`)
+
+// withOwners returns a sentence with the display names of some accounts' owners in their place.
+func (f frame) withOwners(text string) string {
+	return partyAccount.ReplaceAllStringFunc(text, func(account string) string {
+		if _, id, _ := strings.Cut(account, "/"); f.names[id] != "" {
+			return " " + f.names[id]
+		}
+		return account
+	})
 }
 
 // Named returns a node's sentence without the IDs that it has behind display names.

@@ -25,3 +25,10 @@ func TestAPrincipalHasOneNameOnAPage(t *testing.T) {
 		}
 	}
 }
+
+func TestAnAccountIsCalledAsItsOwner(t *testing.T) {
+	f := frame{names: displayNames{"city": "City Utility"}}
+	if got := f.withOwners("Credit 5.00 EUR to payer/city. Not to payer/city-2"); got != "Credit 5.00 EUR to City Utility. Not to payer/city-2" {
+		t.Error(got)
+	}
+}

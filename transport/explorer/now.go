@@ -57,6 +57,11 @@ func nowPage(v *visit) any {
 	out.readClaims(v)
 	out.addConditions(v, conditions)
 	out.findDown(conditions)
+	for i, j := range out.Jobs { // only now does the page know all names
+		if j.Posted != nil {
+			out.Jobs[i].Title = out.Frame.withOwners(j.Title)
+		}
+	}
 	return out
 }
 
