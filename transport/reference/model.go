@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"slices"
+	"strings"
 )
 
 // document is the part of an OpenAPI document that the page shows.
@@ -35,6 +36,11 @@ type parameter struct {
 	Name, In, Description string
 	Required              bool
 	Schema                schema
+}
+
+// isNeeded reports whether a request without optional parameters needs this one. OpenAPI cannot require one of several.
+func (p parameter) isNeeded() bool {
+	return p.Required || strings.Contains(p.Description, "required unless")
 }
 
 type response struct {

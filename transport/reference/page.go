@@ -270,7 +270,7 @@ func example(r route, op operation, address string) string {
 	url := address + inPath.ReplaceAllStringFunc(r.Path, func(p string) string { return variable(strings.Trim(p, "{}")) })
 	sign := "?"
 	for _, p := range op.Parameters {
-		if p.In == "query" && p.Required {
+		if p.In == "query" && p.isNeeded() {
 			url, sign = url+sign+p.Name+"="+variable(p.Name), "&"
 		}
 	}

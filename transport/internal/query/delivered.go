@@ -26,7 +26,7 @@ type deliveredInput struct {
 	Input
 	MeterFilter
 	Market   string `query:"market" maxLength:"64" doc:"all meters of this market"`
-	Provider string `query:"provider" maxLength:"64" doc:"all meters of this provider"`
+	Provider string `query:"provider" maxLength:"64" doc:"all meters of this provider; required unless market, payer or meters is given"`
 	Payer    string `query:"payer" maxLength:"64" doc:"all meters of this payer"`
 	Zone     string `query:"zone" maxLength:"64" default:"UTC" doc:"time zone of the days and months, from the IANA database" example:"Europe/Berlin"`
 	Days     int    `query:"days" minimum:"1" maximum:"400" default:"30" doc:"how many days, until today"`
