@@ -17,9 +17,22 @@ type ReadingMoney struct {
 	Net        string `json:"net" doc:"for the provider, minor units"`
 	Cut        *Cut   `json:"cut,omitempty" doc:"the units that an agreement took out of it"`
 
-	FromRegister *Uint64    `json:"from_register,omitempty" doc:"the register from which it counts"`
-	Excluded     Uint64     `json:"excluded,omitempty" doc:"register units that the oracles excluded from it"`
-	Revisions    []Revision `json:"revisions,omitempty" doc:"what disputes have changed since, the oldest first"`
+	FromRegister *Uint64  `json:"from_register,omitempty" doc:"the register from which it counts"`
+	Excluded     Uint64   `json:"excluded,omitempty" doc:"register units that the oracles excluded from it"`
+	Revised      *Revised `json:"revised,omitempty" doc:"what disputes have changed since"`
+}
+
+// Revised has the revisions of a settlement. A list in [ReadingMoney] itself would end its comparability.
+type Revised struct {
+	Revisions []Revision `json:"revisions" doc:"the oldest first"`
+}
+
+// Revisions returns what disputes have changed since the settlement, the oldest first.
+func (m ReadingMoney) Revisions() []Revision {
+	if m.Revised == nil {
+		return nil
+	}
+	return m.Revised.Revisions
 }
 
 // Revision is what an upheld dispute or a correction has added to a settlement, or taken out of it.

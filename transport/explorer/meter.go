@@ -137,7 +137,7 @@ func (f frame) closed(page api.MeterReadings) []readingRow {
 					row.Why += " with " + phrase.Count(uint64(r.Paid.Readings)-1, "reading") + " before it"
 				}
 				row.Why += f.origin(page, i)
-				for _, change := range r.Paid.Revisions {
+				for _, change := range r.Paid.Revisions() {
 					one := f.revision(change, page.Unit)
 					one.Link = f.object(api.KindDispute, page.Market+"/"+decimalText(change.Dispute))
 					row.Revisions = append(row.Revisions, one)

@@ -192,7 +192,7 @@ func (f frame) paid(p api.ReadingMoney, unit string) string {
 	case "rehearsal":
 		text += ", in a rehearsal: no money moves"
 	}
-	for _, r := range p.Revisions {
+	for _, r := range p.Revisions() {
 		one := f.revision(r, unit)
 		text += "; " + one.Words + ", " + one.Amount
 	}

@@ -150,8 +150,12 @@ func paidBy(s State, body any) (out *api.ReadingMoney, err error) {
 	} else if live, open := s.Oracle().Settlement(b.Market, b.Settlement); open {
 		out.Status = settlementOf(s, live).Status
 	}
-	if out.Revisions, err = revisionsOf(s, b); err != nil {
+	revisions, err := revisionsOf(s, b)
+	if err != nil {
 		return out, err
+	}
+	if len(revisions) > 0 {
+		out.Revised = &api.Revised{Revisions: revisions}
 	}
 	out.Cut, _, err = CutOf(s, b.Market, b.Settlement)
 	return out, err
