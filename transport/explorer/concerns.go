@@ -44,6 +44,9 @@ func (f frame) Concerns(list []api.Condition) (out []concern) {
 		if remedy := f.remedyOf(out[i].Condition); remedy.HasForm {
 			out[i].Command = remedy.Text
 		}
+		if c := &out[i]; c.Link != "" && f.HasButtons() && !f.offer(c.Command).HasForm {
+			c.Command = "" // its page has the buttons
+		}
 		if c := &out[i]; len(c.Objects) > 1 {
 			c.Sentence += " The same is true of " + phrase.List(c.Objects[1:], "and") + "."
 		}

@@ -111,3 +111,14 @@ func TestAConditionOffersItsRemedy(t *testing.T) {
 		}
 	}
 }
+
+func TestAConditionWithAPageHasNoCommandBesideButtons(t *testing.T) {
+	disputed := api.Condition{Condition: api.ProviderDisputed, Object: "energy/1", Command: "tallyvault dispute list"}
+	config := Config{ButtonFor: func(string, api.Reader) (Button, bool) { return Button{}, false }}
+	for token, want := range map[string]string{"": disputed.Command, "t": ""} {
+		f := frame{Token: token, visit: &visit{pages: &Pages{config: config}}}
+		if row := f.Concerns([]api.Condition{disputed})[0]; row.Command != want || row.Link != "/disputes/energy/1" {
+			t.Errorf("with the token %q, the row has %q and %q", token, row.Command, row.Link)
+		}
+	}
+}

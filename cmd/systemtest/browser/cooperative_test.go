@@ -167,6 +167,7 @@ func (c *cooperative) dispute() {
 	c.bakery.agrees("dispute", accepted)
 
 	c.sunny.sees("/", "Old Bridge Bakery", energy(10).gross().String())
+	c.sunny.shows("providers/sunny", "is in dispute")
 	c.ann.sees("/", "Decide the dispute of Old Bridge Bakery", energy(10).gross().String())
 	c.ann.follow(`main a[href*="/disputes/"]`, "closed that afternoon")
 	c.ann.agrees("uphold", postedForAll)
