@@ -116,7 +116,7 @@ func (r *fleetRun) profiled(ctx context.Context, folder string, step func(contex
 	if r.config.Profiles == "" {
 		return step(ctx)
 	}
-	end, err := r.profile(ctx, filepath.Join(r.config.Profiles, folder), r.config.For)
+	end, err := startProfiles(ctx, filepath.Join(r.config.Profiles, folder), r.nodes)
 	if err != nil {
 		return err
 	}

@@ -184,7 +184,7 @@ func (p *phase) signAndSend(ctx context.Context, left time.Duration, want int) (
 	if err != nil {
 		return nil, err
 	}
-	profiled, err := p.profile(ctx, left)
+	profiled, err := p.profile(ctx)
 	if err != nil {
 		return nil, err
 	}

@@ -9,25 +9,25 @@ import (
 	"os"
 	"path/filepath"
 	"runtime/pprof"
-	"time"
+	"sync/atomic"
 
 	"golang.org/x/sync/errgroup"
 )
 
-// maxProfile is the longest processor profile that a node records.
-const maxProfile = 2 * time.Minute
+// profileSeconds is the length of each of a server's consecutive processor profiles. pprof merges them.
+const profileSeconds = 5
 
 // profile starts the profiles of the first window, without the time spent on signing before it.
-func (p *phase) profile(ctx context.Context, length time.Duration) (end func() error, err error) {
+func (p *phase) profile(ctx context.Context) (end func() error, err error) {
 	if p.elapsed > 0 {
 		return func() error { return nil }, nil
 	}
-	return p.cluster.profile(ctx, p.profiles, length)
+	return startProfiles(ctx, p.profiles, p.cluster.nodes)
 }
 
-// profile starts processor profiles in a directory, unless that is empty. Those of the nodes have a length, and that of
-// this process lasts until the caller calls end.
-func (s *cluster) profile(ctx context.Context, dir string, length time.Duration) (end func() error, err error) {
+// startProfiles starts processor profiles of this process and of servers in a directory, unless that is empty. They last
+// until the caller calls end, which waits for the current profile of each server.
+func startProfiles(ctx context.Context, dir string, servers []*server) (end func() error, err error) {
 	if dir == "" {
 		return func() error { return nil }, nil
 	}
@@ -41,22 +41,29 @@ func (s *cluster) profile(ctx context.Context, dir string, length time.Duration)
 	if err := pprof.StartCPUProfile(own); err != nil {
 		return nil, errors.Join(err, own.Close())
 	}
-	length = max(min(length, maxProfile), time.Second)
-	group, ctx := errgroup.WithContext(ctx)
-	for _, n := range s.nodes {
-		group.Go(func() error {
-			err := fetch(ctx, fmt.Sprintf("http://%s/debug/pprof/profile?seconds=%d", n.ops, int(length.Seconds())),
-				filepath.Join(dir, n.name+".pprof"))
-			if err != nil {
-				return fmt.Errorf("profile of %s: %w", n.name, err)
-			}
-			return nil
-		})
+	var group errgroup.Group
+	var ended atomic.Bool
+	for _, s := range servers {
+		group.Go(func() error { return s.recordProfiles(ctx, dir, &ended) })
 	}
 	return func() error {
+		ended.Store(true)
 		pprof.StopCPUProfile()
 		return errors.Join(group.Wait(), own.Close())
 	}, nil
+}
+
+// recordProfiles writes one processor profile after another into numbered files, until the work has ended.
+func (s *server) recordProfiles(ctx context.Context, dir string, ended *atomic.Bool) error {
+	url := fmt.Sprintf("http://%s/debug/pprof/profile?seconds=%d", s.ops, profileSeconds)
+	for number := 1; ; number++ {
+		if err := fetch(ctx, url, filepath.Join(dir, fmt.Sprintf("%s.cpu-%03d.pprof", s.name, number))); err != nil {
+			return fmt.Errorf("profile of %s: %w", s.name, err)
+		}
+		if ended.Load() {
+			return nil
+		}
+	}
 }
 
 // fetch writes the answer of a URL into a file.
