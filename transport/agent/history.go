@@ -160,7 +160,7 @@ func (s *evaluation) remember() {
 	if i < len(s.samples) {
 		s.walked = nil
 	}
-	s.samples = slices.Replace(s.samples, i, s.samples.after(s.MeasuredAt), s.sample)
+	s.samples = slices.Replace(withRoom(s.samples), i, s.samples.after(s.MeasuredAt), s.sample)
 	for i++; i < len(s.samples); i++ {
 		s.follow(&s.samples[i], s.samples[:i])
 	}
@@ -225,4 +225,13 @@ func (s *evaluation) catchesUp(r Register) bool {
 // histories agree again. It moves in whole hours, because each move invalidates the cached walk.
 func (s *evaluation) horizon() int64 {
 	return (s.sample.acceptedAt - s.Facts.expiry() - memoryMs) / hourMs * hourMs
+}
+
+// withRoom returns a slice with room for one more element. It grows by an eighth where append would double,
+// because each meter keeps a history of about the same length for ever.
+func withRoom[S ~[]E, E any](s S) S {
+	if len(s) < cap(s) {
+		return s
+	}
+	return append(make(S, 0, len(s)+len(s)/8+2), s...)
 }

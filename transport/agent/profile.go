@@ -32,7 +32,7 @@ func (p profile) with(r Register) profile {
 	start := r.MeasuredAt / quarterMs * quarterMs
 	i := p.after(start - 1)
 	if i == len(p) || p[i].MeasuredAt >= start+quarterMs {
-		return slices.Insert(p, i, r)
+		return slices.Insert(withRoom(p), i, r)
 	}
 	if r.MeasuredAt <= p[i].MeasuredAt {
 		p[i] = r
