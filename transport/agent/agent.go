@@ -123,29 +123,12 @@ func (a *Agent) Run(ctx context.Context) error {
 		return err
 	}
 	a.oracle, a.blockMs = owner.Principal, status.BlockMs
-	var past []Decision
-	if a.config.Decisions != nil {
-		var err error
-		if past, err = a.config.Decisions.claim(hex.EncodeToString(a.config.Cluster[:]), a.oracle); err != nil {
+	if log := a.config.Decisions; log != nil {
+		if err := log.claim(hex.EncodeToString(a.config.Cluster[:]), a.oracle); err != nil {
 			return err
 		}
-		a.warnOfShortLog(past)
 	}
-	var parts sync.WaitGroup
-	parts.Go(func() { a.references.Run(ctx) })
-	for i, market := range a.config.Policy.Markets() {
-		w := &marketVoter{
-			agent: a, market: market, lane: strconv.Itoa(i), decided: map[uint64]ballot{}, facts: map[string]*Facts{}, past: past,
-			evaluator: NewEvaluator(a.config.Policy, a.references.Current()),
-			log:       a.config.Logger.With("market", market, "oracle_key", a.signer.KeyID().String()),
-		}
-		parts.Go(func() {
-			w.start(ctx)
-			w.run(ctx)
-		})
-	}
-	parts.Wait()
-	return nil
+	return a.runMarkets(ctx)
 }
 
 // Ready returns the reason why the agent is not attesting now, or nil.
@@ -231,7 +214,6 @@ type marketVoter struct {
 	lane      string
 	log       *slog.Logger
 	evaluator *Evaluator
-	past      []Decision // of earlier runs, until they are restored
 
 	recoveries []client.Recovery // that the cursor belongs to
 
@@ -239,6 +221,7 @@ type marketVoter struct {
 
 	sawClaim  bool              // it has warned of a reading with stated units
 	caughtUp  bool              // with the readings that were live at the agent's start
+	closed    uint64            // number up to which all readings were closed at the agent's start
 	cursor    uint64            // number of the last processed reading
 	nonce     uint64            // the lane's next nonce; 0 while it is unknown
 	decided   map[uint64]ballot // the votes on readings that may have to be sent again
@@ -254,28 +237,6 @@ type marketVoter struct {
 	facts      map[string]*Facts // by meter; nil for an unregistered one
 	row        api.MarketRow     // the market's parameters
 	rowAt      time.Time         // when they were requested
-}
-
-// start restores the history. That needs the facts about the meters, and so does the warning about rates.
-func (w *marketVoter) start(ctx context.Context) {
-	if len(w.past) > 0 || w.evaluator.policy.limitsRates() {
-		w.agent.retry(ctx, "the meters of market "+w.market, func() error { return w.fetchAllFacts(ctx) })
-	}
-	w.restore(w.past)
-	w.past = nil
-}
-
-// restore loads the decisions of earlier runs.
-func (w *marketVoter) restore(past []Decision) {
-	for _, d := range past {
-		if d.Market == w.market {
-			w.decided[uint64(d.Number)] = d.ballot()
-			reading := d.reading()
-			reading.Facts = w.factsOf(d.Meter)
-			w.evaluator.Observe(reading)
-			w.evaluator.Record(reading, d.verdict())
-		}
-	}
 }
 
 func (w *marketVoter) run(ctx context.Context) {
@@ -355,10 +316,11 @@ func (w *marketVoter) prepare(ctx context.Context, page []api.Reading) error {
 
 // writeDecisions writes new decisions to disk. It runs before the votes are sent.
 func (w *marketVoter) writeDecisions() error {
-	if log := w.agent.config.Decisions; log != nil {
+	if log := w.agent.config.Decisions; log != nil && len(w.unlogged) > 0 {
 		if err := log.append(w.unlogged); err != nil {
 			return err
 		}
+		w.warnOfShortLog(w.unlogged[0].At)
 	}
 	w.unlogged = nil
 	return nil

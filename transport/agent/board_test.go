@@ -166,7 +166,9 @@ func (b *board) restart(oracles ...int) {
 		if err := json.Unmarshal(text, &logged); err != nil {
 			b.t.Fatal(err)
 		}
-		p.voter.restore(logged)
+		for _, d := range logged {
+			p.voter.restore(d)
+		}
 	}
 }
 

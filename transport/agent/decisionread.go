@@ -3,13 +3,21 @@ package agent
 import (
 	"bufio"
 	"bytes"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"os"
+	"sync"
+
+	"github.com/go-json-experiment/json"
 
 	"github.com/tallyvault/tallyvault/internal/format"
+)
+
+// The part of a log that a reader has in memory.
+const (
+	batchBytes   = 128 << 10
+	batchesAhead = 8
 )
 
 // ErrNoDecisions means that no decision log exists at the path.
@@ -63,49 +71,118 @@ func exists(path string) bool {
 }
 
 // readLogFile reads one file. It returns the size of the complete lines and of the
-// whole file.
+// whole file. Decoding takes most of the time, so other goroutines decode the next batches of lines.
 func readLogFile(file io.Reader, begin func(logHead) error, yield func(Decision) error) (whole, size int64, err error) {
-	in := bufio.NewReaderSize(file, maxLogLine)
-	for number := 1; ; number++ {
-		line, err := in.ReadSlice('\n')
-		size += int64(len(line))
-		switch {
-		case errors.Is(err, io.EOF):
-			return whole, size, nil
-		case errors.Is(err, bufio.ErrBufferFull):
-			return whole, size, fmt.Errorf("line %d is longer than %d bytes", number, maxLogLine)
-		case err != nil:
-			return whole, size, err
+	in := &logLines{in: bufio.NewReaderSize(file, maxLogLine)}
+	if line, ok := in.next(); ok {
+		if err := readLogHead(line, begin); err != nil {
+			return in.whole, in.size, fmt.Errorf("line 1: %w", err)
 		}
-		if err := readLogLine(line, number, begin, yield); err != nil {
-			return whole, size, fmt.Errorf("line %d: %w", number, err)
-		}
-		whole = size
 	}
+	var batches [batchesAhead]logBatch
+	for i := range batches {
+		batches[i].fill(in)
+	}
+	for i := 0; len(batches[i].text) > 0; i = (i + 1) % len(batches) {
+		if err := batches[i].each(yield); err != nil {
+			return in.whole, in.size, err
+		}
+		batches[i].fill(in)
+	}
+	if errors.Is(in.err, io.EOF) {
+		return in.whole, in.size, nil
+	}
+	return in.whole, in.size, in.err
 }
 
-func readLogLine(line []byte, number int, begin func(logHead) error, yield func(Decision) error) error {
-	in := json.NewDecoder(bytes.NewReader(line))
-	if number == 1 {
-		if err := format.CheckJSON("the file", line, logVersion); err != nil {
+func readLogHead(line []byte, begin func(logHead) error) error {
+	if err := format.CheckJSON("the file", line, logVersion); err != nil {
+		return err
+	}
+	head := logHead{Version: format.First}
+	if err := json.Unmarshal(line, &head); err != nil || head.Log != logName {
+		return errors.New("this is not a decision log of an oracle agent")
+	}
+	if head.Version != logVersion {
+		return fmt.Errorf("this release does not support version %d of the decision log", head.Version)
+	}
+	return begin(head)
+}
+
+// logLines reads the complete lines of a file.
+type logLines struct {
+	in          *bufio.Reader
+	count       int
+	whole, size int64 // bytes of the complete lines, and of all
+	err         error // that ended the lines
+}
+
+// next returns a line that is valid until the next call.
+func (l *logLines) next() (line []byte, ok bool) {
+	if l.err != nil {
+		return nil, false
+	}
+	line, l.err = l.in.ReadSlice('\n')
+	l.size += int64(len(line))
+	if errors.Is(l.err, bufio.ErrBufferFull) {
+		l.err = fmt.Errorf("line %d is longer than %d bytes", l.count+1, maxLogLine)
+	}
+	if l.err != nil {
+		return nil, false
+	}
+	l.count, l.whole = l.count+1, l.size
+	return line, true
+}
+
+// logBatch is a part of a file that one goroutine decodes.
+type logBatch struct {
+	first int // number of its first line
+	text  []byte
+
+	decoding  sync.WaitGroup
+	decisions []Decision
+	err       error // of the line after the decisions
+}
+
+// fill replaces the lines with the next ones, and begins to decode them.
+func (b *logBatch) fill(in *logLines) {
+	b.first, b.text, b.decisions = in.count+1, b.text[:0], b.decisions[:0]
+	for len(b.text) < batchBytes {
+		line, ok := in.next()
+		if !ok {
+			break
+		}
+		b.text = append(b.text, line...)
+	}
+	b.decoding.Go(func() { b.err = b.decode() })
+}
+
+func (b *logBatch) decode() error {
+	var d Decision
+	for line := range bytes.Lines(b.text) {
+		d = Decision{}
+		if err := json.Unmarshal(line, &d); err != nil {
 			return err
 		}
-		head := logHead{Version: format.First}
-		if err := in.Decode(&head); err != nil || head.Log != logName {
-			return errors.New("this is not a decision log of an oracle agent")
+		if err := d.check(); err != nil {
+			return err
 		}
-		if head.Version != logVersion {
-			return fmt.Errorf("this release does not support version %d of the decision log", head.Version)
+		d.Words = d.Explanation
+		b.decisions = append(b.decisions, d)
+	}
+	return nil
+}
+
+// each waits for the decisions and yields them in order, up to a damaged line.
+func (b *logBatch) each(yield func(Decision) error) error {
+	b.decoding.Wait()
+	for i, d := range b.decisions {
+		if err := yield(d); err != nil {
+			return fmt.Errorf("line %d: %w", b.first+i, err)
 		}
-		return begin(head)
 	}
-	var d Decision
-	if err := in.Decode(&d); err != nil {
-		return err
+	if b.err != nil {
+		return fmt.Errorf("line %d: %w", b.first+len(b.decisions), b.err)
 	}
-	if err := d.check(); err != nil {
-		return err
-	}
-	d.Words = d.Explanation
-	return yield(d)
+	return nil
 }

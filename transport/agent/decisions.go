@@ -49,12 +49,12 @@ type Decisions struct {
 	path    string
 	options LogOptions
 	lock    *flock.Flock
+	hasPast bool // the files had a decision at their opening
 
 	mu    sync.Mutex
-	file  *os.File // nil before the claim, and after a failed rotation
+	file  *os.File // nil before the replay, and after a failed rotation
 	size  int64
 	owner logHead
-	past  []Decision // the decisions in the files at their opening
 }
 
 // logHead is the first line of each file, without the release that wrote it.
@@ -70,8 +70,12 @@ const (
 	logVersion = 1
 )
 
+// errFound ends the reading of a log at its first decision.
+var errFound = errors.New("the log has a decision")
+
 // OpenDecisions opens or creates the log of one agent. A lock prevents a second
-// agent from opening it, since the two could contradict each other.
+// agent from opening it, since the two could contradict each other. It reads only
+// the beginning of the log; [Agent.Run] refuses damage further on.
 func OpenDecisions(path string, o LogOptions) (*Decisions, error) {
 	o, err := o.normal()
 	if err != nil {
@@ -88,7 +92,8 @@ func OpenDecisions(path string, o LogOptions) (*Decisions, error) {
 	if !free {
 		return nil, fmt.Errorf("another agent has the decision log %s open; run only one agent for an oracle", path)
 	}
-	if err := d.load(); err != nil {
+	err = d.read(func(Decision) error { return errFound })
+	if d.hasPast = errors.Is(err, errFound); err != nil && !d.hasPast {
 		return nil, errors.Join(err, d.lock.Close())
 	}
 	return d, nil
@@ -105,19 +110,16 @@ func (d *Decisions) Close() error {
 	return errors.Join(err, d.lock.Close())
 }
 
-// load reads the existing files. It cuts off an incomplete last line: the crash
+// read reads the existing files. It cuts off an incomplete last line: the crash
 // came before its vote was sent.
-func (d *Decisions) load() error {
+func (d *Decisions) read(yield func(Decision) error) error {
 	torn, err := readLog(d.path, func(head logHead) error {
 		if d.owner != (logHead{}) && d.owner != head {
 			return fmt.Errorf("it belongs to oracle %s in cluster %s, but the older files belong to oracle %s in cluster %s", head.Oracle, head.Cluster, d.owner.Oracle, d.owner.Cluster)
 		}
 		d.owner = head
 		return nil
-	}, func(past Decision) error {
-		d.past = append(d.past, past)
-		return nil
-	})
+	}, yield)
 	if err != nil {
 		return err
 	}
@@ -129,19 +131,27 @@ func (d *Decisions) load() error {
 	return nil
 }
 
-// claim assigns the log to an oracle and opens it for writing. It returns the
-// earlier decisions, oldest first.
-func (d *Decisions) claim(cluster, oracle string) ([]Decision, error) {
+// claim assigns the log to an oracle.
+func (d *Decisions) claim(cluster, oracle string) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	mine := logHead{logName, logVersion, cluster, oracle}
 	if d.owner != (logHead{}) && d.owner != mine {
-		return nil, fmt.Errorf("the decision log %s belongs to oracle %s in cluster %s, not to %s in %s; choose another file", d.path, d.owner.Oracle, d.owner.Cluster, oracle, cluster)
+		return fmt.Errorf("the decision log %s belongs to oracle %s in cluster %s, not to %s in %s; choose another file", d.path, d.owner.Oracle, d.owner.Cluster, oracle, cluster)
 	}
 	d.owner = mine
-	past := d.past
-	d.past = nil
-	return past, d.open()
+	return nil
+}
+
+// replay yields the decisions of a claimed log, oldest first, and then opens it for writing. Nothing is
+// appended or rotated meanwhile.
+func (d *Decisions) replay(yield func(Decision) error) error {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if err := d.read(yield); err != nil || d.file != nil {
+		return err
+	}
+	return d.open()
 }
 
 // open opens the newest file, and writes the head if the file is empty.
@@ -174,9 +184,6 @@ func (d *Decisions) open() error {
 
 // append writes decisions to disk.
 func (d *Decisions) append(decided []Decision) error {
-	if len(decided) == 0 {
-		return nil
-	}
 	var lines bytes.Buffer
 	out := json.NewEncoder(&lines)
 	for _, one := range decided {

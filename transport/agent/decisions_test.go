@@ -23,8 +23,11 @@ func open(t *testing.T, path string, o LogOptions) (*Decisions, []Decision) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { d.Close() })
-	past, err := d.claim("c1", "olga")
-	if err != nil {
+	if err := d.claim("c1", "olga"); err != nil {
+		t.Fatal(err)
+	}
+	var past []Decision
+	if err := d.replay(func(one Decision) error { past = append(past, one); return nil }); err != nil {
 		t.Fatal(err)
 	}
 	return d, past
@@ -68,7 +71,7 @@ func TestDecisionsLast(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if _, err := d.claim(other[0], other[1]); err == nil || !strings.Contains(err.Error(), "belongs to oracle olga in cluster c1") {
+		if err := d.claim(other[0], other[1]); err == nil || !strings.Contains(err.Error(), "belongs to oracle olga in cluster c1") {
 			t.Errorf("the log was opened for %v: %v", other, err)
 		}
 		d.Close()
@@ -249,18 +252,29 @@ func TestDecisionsRotateAgain(t *testing.T) {
 }
 
 func TestAFullLogOfFewHoursGetsAWarning(t *testing.T) {
-	path := filepath.Join(t.TempDir(), "decisions")
-	d, _ := open(t, path, LogOptions{Files: 2})
-	warns := func(span int64) bool {
-		var logged strings.Builder
-		a := Agent{config: Config{Decisions: d, Logger: slog.New(slog.NewTextHandler(&logged, nil))}}
-		a.warnOfShortLog([]Decision{{At: 0}, {At: span}})
+	d, _ := open(t, filepath.Join(t.TempDir(), "decisions"), LogOptions{Files: 2})
+	var logged strings.Builder
+	w := voterWith(10)
+	w.agent.config.Decisions, w.log = d, slog.New(slog.NewTextHandler(&logged, nil))
+	warns := func(at int64) bool {
+		logged.Reset()
+		w.unlogged = []Decision{someDecision(1)}
+		w.unlogged[0].At = at
+		if err := w.writeDecisions(); err != nil {
+			t.Fatal(err)
+		}
 		return logged.Len() > 0
 	}
-	if warns(hourMs) {
+	if warns(0) {
 		t.Error("a new log gets the warning")
 	}
-	if err := d.rotate(); err != nil || !warns(hourMs) || warns(3*dayMs) {
-		t.Errorf("a full log: %t for an hour, %t for three days, %v", warns(hourMs), warns(3*dayMs), err)
+	if err := d.rotate(); err != nil {
+		t.Fatal(err)
+	}
+	if clear(w.warned); !warns(hourMs) || warns(hourMs) {
+		t.Error("a full log of an hour must get one warning an hour")
+	}
+	if clear(w.warned); warns(3 * dayMs) {
+		t.Error("a full log of three days gets the warning")
 	}
 }

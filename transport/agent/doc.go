@@ -43,6 +43,9 @@
 // is killed at that moment may contradict itself. One oracle must not be run by
 // two agents, so the log belongs to one oracle and is locked.
 //
+// A restart reads the log once and never holds it in memory. Each decision goes into its meter's
+// history, and its vote is kept only if its number is above that up to which the market is closed.
+//
 // While it runs, the agent sends the same attestation to any node that answers
 // until the outcome is known. A change of the leader only delays it.
 //

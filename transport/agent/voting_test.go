@@ -84,7 +84,7 @@ func TestVotesNeverChange(t *testing.T) {
 		t.Errorf("the second opinion differs: %s", votesOf(got))
 	}
 	again := voterWith(10)
-	again.restore(decided)
+	again.restore(decided[0])
 	if got, _, decided := again.vote([]api.Reading{far}); votesOf(got) != "4 reject;" || len(decided) != 0 {
 		t.Errorf("after a restart the second opinion differs: %s", votesOf(got))
 	}

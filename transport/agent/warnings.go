@@ -1,6 +1,7 @@
 package agent
 
 import (
+	"errors"
 	"fmt"
 	"maps"
 	"reflect"
@@ -131,12 +132,17 @@ func (w *marketVoter) warnOfUnchecked(meter string, v Verdict) {
 	}
 }
 
-// warnOfShortLog warns if the decision log is full, and still too short to restore the meters' histories.
-func (a *Agent) warnOfShortLog(past []Decision) {
-	log := a.config.Decisions
-	full := exists(numbered(log.path, log.options.Files-1))
-	if full && len(past) > 0 && past[len(past)-1].At-past[0].At < profileMs {
-		a.config.Logger.Warn("the decision log is too short for the history of frozen and stuck meters",
+// warnOfShortLog warns if the decision log is full, and still too short to restore the meters' histories. It
+// looks once an hour, because after a restart it is too late.
+func (w *marketVoter) warnOfShortLog(now int64) {
+	log := w.agent.config.Decisions
+	if !w.due(warning{}) || !exists(numbered(log.path, log.options.Files-1)) {
+		return
+	}
+	var oldest int64
+	err := ReadDecisions(log.path, func(d Decision) error { oldest = d.At; return errFound })
+	if errors.Is(err, errFound) && now-oldest < profileMs {
+		w.log.Warn("the decision log is too short for the history of frozen and stuck meters",
 			"next", "raise --decision-log-files until the log covers three days")
 	}
 }
