@@ -268,10 +268,13 @@ func (c *committee) tick() {
 func (c *committee) attest() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	last := c.m.View().Oracle().LastNumber(energy)
-	if last == c.attested {
-		return
+	for last := c.m.View().Oracle().LastNumber(energy); last != c.attested; {
+		c.attestUpTo(min(last, c.attested+1024))
 	}
+}
+
+// attestUpTo accepts the next readings with one command. The caller holds the lock.
+func (c *committee) attestUpTo(last uint64) {
 	cmd := &fsm.Attest{Market: energy}
 	hash := sha256.New()
 	for n := c.attested + 1; n <= last; n++ {

@@ -23,14 +23,14 @@ func measurement(meter, minute int) Measurement {
 	}
 }
 
-func configFor(t *testing.T, c *committee) Config {
+func configFor(t testing.TB, c *committee) Config {
 	return Config{
 		Path: filepath.Join(t.TempDir(), "outbox"), Cluster: &link{committee: c, onStep: func(string) error { return nil }},
 		Signer: c.signer("sunny"), Provider: "sunny",
 	}
 }
 
-func mustOpen(t *testing.T, c Config) *Outbox {
+func mustOpen(t testing.TB, c Config) *Outbox {
 	t.Helper()
 	box, err := Open(c)
 	if err != nil {

@@ -8,6 +8,8 @@ import (
 	"fmt"
 	"time"
 
+	json2 "github.com/go-json-experiment/json"
+
 	"github.com/tallyvault/tallyvault/oracle"
 )
 
@@ -166,9 +168,10 @@ func (r *record) encode() []byte {
 	return text
 }
 
+// decodeRecord uses the faster of the two packages. It would encode other bytes.
 func decodeRecord(text []byte) (*record, error) {
 	var r record
-	if err := json.Unmarshal(text, &r); err != nil {
+	if err := json2.Unmarshal(text, &r); err != nil {
 		return nil, fmt.Errorf("reading the outbox: a record is corrupt: %w", err)
 	}
 	return &r, nil

@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"encoding/json"
 	"errors"
+	"slices"
 
 	"go.etcd.io/bbolt"
 )
@@ -107,15 +108,20 @@ func (t table) indexed(index, prefix []byte, within func(entry []byte) bool) (re
 // put replaces the record before, which is nil for a new one, by r, and updates the indexes.
 func (t table) put(before, r *record) error {
 	key := r.key()
-	var errs []error
+	errs := []error{t.bucket(bucketRecords).Put(key, r.encode())}
 	if before == nil {
 		errs = append(errs, t.bucket(bucketMeta).Put(metaCount, encodeNumber(t.count()+1)))
-	} else {
-		errs = append(errs, t.index(key, before, func(b *bbolt.Bucket, entry, _ []byte) error { return b.Delete(entry) }))
 	}
-	errs = append(errs, t.bucket(bucketRecords).Put(key, r.encode()))
-	if !r.isArchived() { // otherwise no event of this cluster concerns it
-		errs = append(errs, t.index(key, r, (*bbolt.Bucket).Put))
+	had, has := before.entries(key), r.entries(key)
+	for _, e := range had {
+		if !slices.ContainsFunc(has, e.equal) {
+			errs = append(errs, t.bucket(e.index).Delete(e.key))
+		}
+	}
+	for _, e := range has {
+		if !slices.ContainsFunc(had, e.equal) {
+			errs = append(errs, t.bucket(e.index).Put(e.key, e.value))
+		}
 	}
 	if r.Done() && (before == nil || !before.Done()) {
 		errs = append(errs, t.queueEviction(key))
@@ -123,22 +129,31 @@ func (t table) put(before, r *record) error {
 	return errors.Join(errs...)
 }
 
-// index calls write for each entry that a record has in the indexes.
-func (t table) index(key []byte, r *record, write func(index *bbolt.Bucket, entry, value []byte) error) error {
-	var errs []error
+// indexEntry is a row of an index.
+type indexEntry struct{ index, key, value []byte }
+
+func (e indexEntry) equal(other indexEntry) bool {
+	return bytes.Equal(e.index, other.index) && bytes.Equal(e.key, other.key)
+}
+
+// entries returns the rows that a record has in the indexes. No event of this cluster concerns an archived one.
+func (r *record) entries(key []byte) (list []indexEntry) {
+	if r == nil || r.isArchived() {
+		return nil
+	}
 	if r.Stage.rank() == 0 {
-		errs = append(errs, write(t.bucket(bucketOpen), key, nil))
+		list = append(list, indexEntry{bucketOpen, key, nil})
 	}
 	if r.Stage == Accepted || r.Stage == Settled {
-		errs = append(errs, write(t.bucket(bucketNumbers), numberKey(r.Market, r.Number), key))
+		list = append(list, indexEntry{bucketNumbers, numberKey(r.Market, r.Number), key})
 	}
 	if r.followsSettlement() {
-		errs = append(errs, write(t.bucket(bucketSettlements), append(numberKey(r.Market, r.Settlement), key...), nil))
+		list = append(list, indexEntry{bucketSettlements, append(numberKey(r.Market, r.Settlement), key...), nil})
 	}
 	if r.Stage.rank() > 0 && !r.Final {
-		errs = append(errs, write(t.bucket(bucketNotFinal), append(encodeNumber(r.Leaf), key...), nil))
+		list = append(list, indexEntry{bucketNotFinal, append(encodeNumber(r.Leaf), key...), nil})
 	}
-	return errors.Join(errs...)
+	return list
 }
 
 // queueEviction queues a record for eviction, which happens when there is no room.
