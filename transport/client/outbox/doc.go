@@ -56,6 +56,9 @@
 //
 // In addition, each stage becomes final when a checkpoint cosigned by the committee covers it.
 //
+// New measurements go first. While Store or the sender waits for the file, the outbox applies only a few more
+// events, so a wave of settlements hardly delays them.
+//
 // The settlement of a settled measurement can be disputed. That changes no stage, and nothing is sent
 // again. [Status] counts the open disputes, also while the undisputed rest is paid. After an upheld
 // dispute it states how many register units of the settlement were refunded or restored.

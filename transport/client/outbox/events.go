@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"runtime"
 	"time"
 
 	"go.etcd.io/bbolt"
@@ -20,6 +21,12 @@ import (
 // maxUnsavedLeaves is how far the position on disk may fall behind while no event concerns a
 // measurement. After a crash the outbox receives that many leaves again.
 const maxUnsavedLeaves = 10_000
+
+// A transaction of events ends after it has changed shortTurn records if another writer waits, and otherwise after longTurn.
+const (
+	shortTurn = 64
+	longTurn  = 1024
+)
 
 // receive applies the cluster's events until ctx ends.
 func (o *Outbox) receive(ctx context.Context) error {
@@ -107,41 +114,71 @@ func (o *Outbox) applyAll(eras []client.Recovery, events <-chan api.Event) error
 			if err := o.applyEvents(eras, page); err != nil {
 				return err
 			}
-			o.setApplied(uint64(page[len(page)-1].Leaf))
 		}
 	}
 }
 
-// applyEvents applies events and saves the new position, in one transaction.
+// applyEvents applies events, in as many transactions as other writers make necessary.
 func (o *Outbox) applyEvents(eras []client.Recovery, page []api.Event) error {
-	last := uint64(page[len(page)-1].Leaf)
-	touched := false
-	err := o.updateIn(eras, func(t table, changed change) error {
-		for _, e := range page {
+	for len(page) > 0 {
+		done, err := o.applyFirst(eras, page)
+		if err != nil {
+			return err
+		}
+		if done > 0 {
+			o.setApplied(uint64(page[done-1].Leaf))
+		}
+		page = page[done:]
+	}
+	return nil
+}
+
+// applyFirst applies the first events and saves the new position, in one transaction. It returns how many are done.
+// It can end within a checkpoint, which then goes on with the records that are not final yet.
+func (o *Outbox) applyFirst(eras []client.Recovery, page []api.Event) (done int, err error) {
+	touched := 0
+	err = o.updateIn(eras, func(t table, changed change) error {
+		var last uint64
+		for done < len(page) && !o.shouldYield(touched) {
+			if o.waiting.Load() == 0 {
+				runtime.Gosched() // the rest of the program, such as the sender, need not wait for a whole time slice
+			}
+			e := page[done]
 			err := applyEvent(t, e, func(before, after *record) error {
 				if e.Receipt != nil && before.Leaf >= uint64(e.Leaf) {
 					return nil // after a recovery, events come again that this record has already
 				}
-				touched = true
+				touched++
 				return changed(before, after)
 			})
-			if err != nil {
+			switch {
+			case err == nil:
+				done, last = done+1, uint64(e.Leaf)
+			case !errors.Is(err, errUnfinished):
 				return fmt.Errorf("event %s of leaf %d: %w", e.Kind, e.Leaf, err)
 			}
 		}
-		if position, _ := t.position(); touched || last > position+maxUnsavedLeaves {
+		if position, _ := t.position(); touched > 0 || last > position+maxUnsavedLeaves {
 			return t.setPosition(max(position, last))
 		}
 		return errUnchanged
 	})
 	if errors.Is(err, errUnchanged) {
-		return nil
+		return done, nil
 	}
-	if touched {
+	if touched > 0 {
 		signal(o.stored) // the next measurement of a meter may be ready
 	}
-	return err
+	return done, err
 }
+
+// shouldYield reports whether a transaction of events has changed enough records. New measurements go first.
+func (o *Outbox) shouldYield(touched int) bool {
+	return touched >= longTurn || (touched >= shortTurn && o.waiting.Load() > 0)
+}
+
+// errUnfinished means that an event must be applied again, for the rest of its records.
+var errUnfinished = errors.New("the event concerns more records")
 
 // errUnchanged rolls back a transaction that has changed nothing, to save a disk write.
 var errUnchanged = errors.New("nothing has changed")
@@ -299,11 +336,18 @@ func (t table) ofSettlement(market string, settlement uint64) ([]*record, error)
 	return t.indexed(bucketSettlements, prefix, func(at []byte) bool { return bytes.HasPrefix(at, prefix) })
 }
 
-// applyCheckpoint marks all stages below a journal size as final.
+// applyCheckpoint marks the stages below a journal size as final, or the first of them if there are many.
 func applyCheckpoint(t table, size uint64, changed change) error {
-	records, err := t.indexed(bucketNotFinal, encodeNumber(0), func(at []byte) bool { return decodeNumber(at[:8]) < size })
+	found := 0
+	records, err := t.indexed(bucketNotFinal, encodeNumber(0), func(at []byte) bool {
+		found++
+		return found <= shortTurn && decodeNumber(at[:8]) < size
+	})
 	if err != nil {
 		return err
 	}
-	return changed.apply(func(r *record) { r.Final = true }, records...)
+	if err := changed.apply(func(r *record) { r.Final = true }, records...); err != nil || len(records) < shortTurn {
+		return err
+	}
+	return errUnfinished
 }

@@ -92,6 +92,8 @@ type Outbox struct {
 	applied    atomic.Uint64 // the last leaf whose event was applied; the position on disk can be behind it
 	advanced   chan struct{} // receives a value after applied has changed
 	priceWaits atomic.Pointer[[]PriceWait]
+	writing    chan struct{} // has a value during a write; unlike a mutex, it serves the writers in turn
+	waiting    atomic.Int32  // writers that wait for their turn
 
 	// Used by the sender only.
 	signer   command.Signer // in the newest era that the outbox knows
@@ -134,6 +136,7 @@ func Open(c Config) (*Outbox, error) {
 	o.unpriced = unpriced{probes: map[string]*probe{}, pauses: pauses{}}
 	o.rewound = make(chan struct{}, 1)
 	o.advanced = make(chan struct{}, 1)
+	o.writing = make(chan struct{}, 1)
 	if err := o.prepare(); err != nil {
 		return nil, errors.Join(fmt.Errorf("opening outbox %s: %w", c.Path, err), db.Close())
 	}
@@ -187,10 +190,19 @@ func (o *Outbox) prepare() error {
 // Close closes the file. Run must have returned.
 func (o *Outbox) Close() error { return o.db.Close() }
 
+// write runs a transaction after those that wait already.
+func (o *Outbox) write(fn func(*bbolt.Tx) error) error {
+	o.waiting.Add(1)
+	o.writing <- struct{}{}
+	o.waiting.Add(-1)
+	defer func() { <-o.writing }()
+	return o.db.Update(fn)
+}
+
 // Store writes measurements to disk, all or none. Once it returns nil, they survive a crash
 // and a power cut. Storing a measurement again changes nothing.
 func (o *Outbox) Store(measurements ...Measurement) error {
-	err := o.db.Update(func(tx *bbolt.Tx) error {
+	err := o.write(func(tx *bbolt.Tx) error {
 		t := table{tx}
 		for _, m := range measurements {
 			if err := o.store(t, m); err != nil {
@@ -319,7 +331,7 @@ func (o *Outbox) Run(ctx context.Context) error {
 // neither a crash nor an eviction can lose it.
 func (o *Outbox) update(fn func(t table, changed change) error) error {
 	var updated, staged []Status
-	err := o.db.Update(func(tx *bbolt.Tx) error {
+	err := o.write(func(tx *bbolt.Tx) error {
 		t := table{tx}
 		failed := map[string]bool{} // by meter
 		changed := func(before, after *record) error {

@@ -29,7 +29,7 @@ func TestEachMeterHasItsTurn(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		c, err := box.sign(s.fresh, s.lane)
+		c, err := box.sign(s.fresh, s.lane, uint64(round+1))
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -139,7 +139,7 @@ func TestOneNodeCannotRefuse(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	c, err := box.sign(s.fresh, s.lane)
+	c, err := box.sign(s.fresh, s.lane, 1)
 	if err != nil {
 		t.Fatal(err)
 	}

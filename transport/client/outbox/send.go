@@ -83,9 +83,10 @@ func (o *Outbox) sendBatch(ctx context.Context) (sent bool, err error) {
 	}
 	// The timeout makes sure that the log reports why the outbox waits.
 	bounded, cancel := transfer.WithTimeout(ctx, sendTimeout)
+	var last uint64
 	err = o.initPosition(bounded)
 	if err == nil && len(next.fresh) > 0 {
-		err = o.fetchNonce(bounded, next.lane)
+		last, err = o.lastNonce(bounded, next.lane)
 	}
 	cancel()
 	if err != nil {
@@ -93,7 +94,7 @@ func (o *Outbox) sendBatch(ctx context.Context) (sent bool, err error) {
 	}
 	batch := next.again
 	if len(next.fresh) > 0 {
-		signed, err := o.sign(next.fresh, next.lane)
+		signed, err := o.sign(next.fresh, next.lane, last+1)
 		if err != nil {
 			return false, err
 		}
@@ -130,7 +131,7 @@ func (o *Outbox) initPosition(ctx context.Context) error {
 	if err != nil {
 		return errors.Join(errUnreachable, err)
 	}
-	err = o.db.Update(func(tx *bbolt.Tx) error {
+	err = o.write(func(tx *bbolt.Tx) error {
 		t := table{tx}
 		return errors.Join(t.setPosition(max(size, 1)-1), t.setMeta(metaEras, o.config.Cluster.Recoveries()))
 	})

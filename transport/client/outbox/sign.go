@@ -11,22 +11,22 @@ import (
 	"github.com/tallyvault/tallyvault/transport/client"
 )
 
-// fetchNonce reads the last nonce of a lane from the cluster, if this file does not have it.
-func (o *Outbox) fetchNonce(ctx context.Context, lane string) error {
+// lastNonce returns the last nonce of a lane. It asks the cluster if this file does not have it.
+func (o *Outbox) lastNonce(ctx context.Context, lane string) (last uint64, err error) {
 	known := false
-	err := o.db.View(func(tx *bbolt.Tx) error {
-		known = tx.Bucket(bucketLanes).Get([]byte(lane)) != nil
+	err = o.db.View(func(tx *bbolt.Tx) error {
+		saved := tx.Bucket(bucketLanes).Get([]byte(lane))
+		last, known = decodeNumber(saved), saved != nil
 		return nil
 	})
 	if known || err != nil {
-		return err
+		return last, err
 	}
-	last, _, err := o.config.Cluster.LastNonce(ctx, o.config.Signer.KeyID(), lane)
-	if err != nil {
+	if last, _, err = o.config.Cluster.LastNonce(ctx, o.config.Signer.KeyID(), lane); err != nil {
 		// Perhaps the key is not registered yet.
-		return errors.Join(errUnreachable, fmt.Errorf("reading the last nonce of a lane: %w", err))
+		return 0, errors.Join(errUnreachable, fmt.Errorf("reading the last nonce of a lane: %w", err))
 	}
-	return o.db.Update(func(tx *bbolt.Tx) error { return table{tx}.raiseLane(lane, last) })
+	return last, nil
 }
 
 // raiseLane records that a lane has reached at least the given nonce.
@@ -40,10 +40,9 @@ func (t table) raiseLane(lane string, last uint64) error {
 }
 
 // sign signs a command for measurements, and writes it to disk before it is sent.
-func (o *Outbox) sign(fresh []*record, lane string) (c *sentCommand, err error) {
+func (o *Outbox) sign(fresh []*record, lane string, nonce uint64) (c *sentCommand, err error) {
 	now := o.config.Cluster.Now()
 	err = o.update(func(t table, changed change) error {
-		nonce := decodeNumber(t.bucket(bucketLanes).Get([]byte(lane))) + 1
 		e, err := o.signer.Readings(readingsOf(fresh), lane, nonce, now, o.config.TTL)
 		if err != nil {
 			return fmt.Errorf("signing readings: %w", err)

@@ -106,6 +106,32 @@ func closedChannel(events []api.Event) <-chan api.Event {
 	return all
 }
 
+// While another writer waits, events are applied in short turns, also those of one checkpoint. No change is lost or repeated.
+func TestEventsYieldToOtherWriters(t *testing.T) {
+	const meters = 2*shortTurn + 1
+	config := newWave(t, meters, meters)
+	finals := map[string][]bool{} // by meter
+	changes := 0
+	config.OnChange = func(s Status) {
+		finals[s.Meter] = append(finals[s.Meter], s.Final)
+		changes++
+	}
+	box := mustOpen(t, config)
+	box.waiting.Add(1)
+	for events := config.Cluster.(wave).events; len(events) > 0; changes = 0 {
+		done, err := box.applyFirst(nil, events)
+		if err != nil || changes >= 2*shortTurn {
+			t.Fatalf("a turn has %d changes: %v", changes, err)
+		}
+		events = events[done:]
+	}
+	for i := range meters {
+		if got := finals[meterOf(1+i)]; !slices.Equal(got, []bool{false, true}) {
+			t.Errorf("meter %d is final: %v", 1+i, got)
+		}
+	}
+}
+
 // BenchmarkWave measures how long new readings take from Store to their acceptance, while the outboxes of one process
 // learn that a reading of each meter is settled and final.
 func BenchmarkWave(b *testing.B) {
