@@ -1,7 +1,9 @@
 package oracle
 
 import (
+	"context"
 	"strings"
+	"time"
 
 	"github.com/urfave/cli/v2"
 
@@ -77,12 +79,12 @@ func checkAgent(c *cli.Context) error {
 }
 
 func oracleAgent(c *cli.Context) error {
-	go shell.PaceHeap(c.Context)
 	policy, err := agent.ReadPolicy(c.String("policy"))
 	if err != nil {
 		return err
 	}
 	if c.Bool("dry-run") {
+		go shell.PaceHeap(c.Context)
 		return oracleDryRun(c, policy)
 	}
 	key, err := shell.SigningKey(c)
@@ -120,5 +122,19 @@ func oracleAgent(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
+	go paceHeapWhenReady(c.Context, a)
 	return service.Run(c, a.Run, a.Ready)
+}
+
+// paceHeapWhenReady leaves the garbage collector at Go's own pace while the agent reads its decision log. That would
+// count as a heavy load, and let the heap of a restart grow far beyond that of a quiet agent.
+func paceHeapWhenReady(ctx context.Context, a *agent.Agent) {
+	for a.Ready() != nil {
+		select {
+		case <-ctx.Done():
+			return
+		case <-time.After(time.Second):
+		}
+	}
+	shell.PaceHeap(ctx)
 }
