@@ -34,6 +34,7 @@ type Etcd struct {
 	P50Ms    float64 `json:"p50_ms"`
 	P99Ms    float64 `json:"p99_ms"`
 	PutBytes float64 `json:"bytes_per_put"` // of the value
+	Ratio    float64 `json:"ratio"`         // of readings_per_s to puts_per_s
 	Turns    []Turn  `json:"turns"`
 }
 
@@ -73,7 +74,7 @@ func (c *comparison) turn(ctx context.Context, sent [][]request) error {
 		c.latency.add(&parts[i])
 		for _, r := range requests {
 			puts += r.n
-			c.bytes += len(r.body) - r.n // without the newlines
+			c.bytes += len(r.body) - bytes.Count(r.body, newline)
 		}
 	}
 	c.elapsed += took
@@ -84,7 +85,7 @@ func (c *comparison) turn(ctx context.Context, sent [][]request) error {
 
 func (c *comparison) client(ctx context.Context, number int, requests []request, latency *histogram) error {
 	for _, r := range requests {
-		values := bytes.Split(bytes.TrimSuffix(r.body, []byte("\n")), []byte("\n"))
+		values := valuesOf(r)
 		limited, cancel := context.WithTimeout(ctx, answerWithin)
 		began := time.Now()
 		err := c.to.Put(limited, number, values)
@@ -95,6 +96,20 @@ func (c *comparison) client(ctx context.Context, number int, requests []request,
 		latency.record(time.Since(began))
 	}
 	return nil
+}
+
+var newline = []byte("\n")
+
+// valuesOf returns a value for each reading of a request. Readings under one signature get equal parts of their command.
+func valuesOf(r request) [][]byte {
+	values := make([][]byte, 0, r.n)
+	for command := range bytes.SplitSeq(bytes.TrimSuffix(r.body, newline), newline) {
+		readings := min(r.each, r.n-len(values))
+		for i := range readings {
+			values = append(values, command[i*len(command)/readings:(i+1)*len(command)/readings])
+		}
+	}
+	return values
 }
 
 func (c *comparison) summary() *Etcd {

@@ -71,3 +71,14 @@ func TestComparisonFailsWithThePutter(t *testing.T) {
 		t.Errorf("a request that is too large: %v", err)
 	}
 }
+
+func TestSharedSignaturesBecomeAPutForEachReading(t *testing.T) {
+	to := &memory{values: map[int][]string{}}
+	c := &comparison{to: to}
+	if err := c.turn(t.Context(), [][]request{{{body: []byte("aabbccc\ndd\n"), n: 4, each: 3}}}); err != nil {
+		t.Fatal(err)
+	}
+	if got, s := strings.Join(to.values[0], " "), c.summary(); got != "aa bb ccc dd" || s.Puts != 4 || s.PutBytes != 2.25 {
+		t.Errorf("put %q; %+v", got, s)
+	}
+}

@@ -25,6 +25,7 @@ func (r rig) ingest(ctx context.Context) error {
 	p.pending = p.config.Pending
 	if p.config.VsEtcd != nil {
 		p.comparison = &comparison{to: p.config.VsEtcd}
+		p.deferred = newDeferredWork(p.cluster) // or it would take the processors in etcd's turn
 	}
 	if err := p.register(ctx); err != nil {
 		return err
@@ -52,6 +53,7 @@ func (r rig) ingest(ctx context.Context) error {
 	}
 	if p.comparison != nil {
 		s.Etcd = p.comparison.summary()
+		s.Etcd.Ratio = s.ReadingsPerS / s.Etcd.PutsPerS
 	}
 	if leaves, err := p.leaves(ctx); err == nil {
 		s.JournalLeaves = leaves

@@ -49,8 +49,9 @@ type phase struct {
 	held       int // readings of earlier phases that the market holds open
 	pending    int // run until so many are open; 0 runs for the configured time
 	row        api.Market
-	profiles   string      // directory for profiles; empty for none
-	comparison *comparison // gets the same bytes after each window; nil for none
+	profiles   string        // directory for profiles; empty for none
+	comparison *comparison   // gets the same bytes after each window; nil for none
+	deferred   *deferredWork // is awaited after each window; nil if nobody waits for it
 
 	sent    atomic.Int64 // accepted so far, with baselines
 	spans   spans
@@ -200,6 +201,7 @@ func (p *phase) signAndSend(ctx context.Context, left time.Duration, want int) (
 		err = p.awaitOpen(ctx, 0)
 	}
 	p.elapsed = p.spans.stop()
+	stopped := time.Now()
 	if err == nil && p.open > 0 && p.config.SettleEvery > 0 {
 		err = p.awaitSettled(ctx)
 	}
@@ -207,6 +209,9 @@ func (p *phase) signAndSend(ctx context.Context, left time.Duration, want int) (
 	for i, now := range p.usage() {
 		now.cpuSeconds += p.used[i].cpuSeconds - before[i].cpuSeconds
 		p.used[i] = now
+	}
+	if err == nil && p.deferred != nil {
+		err = p.catchUp(ctx, stopped)
 	}
 	return t, errors.Join(err, profiled())
 }

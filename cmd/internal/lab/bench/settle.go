@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"net/url"
-	"strconv"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -41,6 +40,11 @@ func (p *phase) measureSettling(ctx context.Context, s *Summary) error {
 	if err := p.awaitOpen(ctx, 0); err != nil {
 		return err
 	}
+	if err := p.awaitDeferred(ctx); err != nil { // that of the first phase
+		return err
+	}
+	p.deferred = newDeferredWork(p.cluster)
+	defer func() { p.deferred = nil }() // nobody waits while the journal is lengthened
 	t, err := p.run(ctx)
 	if err != nil {
 		return err
@@ -52,7 +56,7 @@ func (p *phase) measureSettling(ctx context.Context, s *Summary) error {
 			return fmt.Errorf("counting rejected readings: %w", err)
 		}
 		s.Settled = t.accepted - len(rejected)
-	} else if s.Settled, err = countSettlements(ctx, p.watchers[0], settleMarket, int(p.sent.Load())); err != nil {
+	} else if s.Settled, err = countSettlements(ctx, p.watchers[0], settleMarket); err != nil {
 		return err
 	}
 	if s.Settled != t.accepted {
@@ -61,9 +65,14 @@ func (p *phase) measureSettling(ctx context.Context, s *Summary) error {
 	s.SettledSeconds = p.elapsed.Round(time.Millisecond).Seconds()
 	s.SettledPerS = float64(s.Settled) / p.elapsed.Seconds()
 	s.SettledDriverCPU = microseconds(p.driver, s.Settled)
-	for _, n := range p.nodes() {
+	s.CaughtUp = &CaughtUp{
+		Seconds:     p.deferred.elapsed.Round(time.Millisecond).Seconds(),
+		SettledPerS: float64(s.Settled) / (p.elapsed + p.deferred.elapsed).Seconds(),
+	}
+	for i, n := range p.nodes() {
 		if n.CPUSeconds > 0 { // not known on every system
 			s.SettledCPU = append(s.SettledCPU, NodeCPU{n.Node, n.Leader, microseconds(n.CPUSeconds, s.Settled)})
+			s.CaughtUp.CPU = append(s.CaughtUp.CPU, NodeCPU{n.Node, n.Leader, microseconds(n.CPUSeconds+p.deferred.cpuSeconds[i], s.Settled)})
 		}
 	}
 	return nil
@@ -164,23 +173,14 @@ func (p *phase) awaitSettled(ctx context.Context) error {
 	})
 }
 
-// countSettlements counts the settlements of a market by a binary search, since their
-// numbers have no gaps. The first ones may be released already. The last one is not, if
-// it is younger than a dispute window.
-func countSettlements(ctx context.Context, c *client.Client, market string, most int) (int, error) {
-	low, high := 0, most // there are at least low and at most high
-	for low < high {
-		middle := (low + high) / 2
-		query := url.Values{"market": {market}, "limit": {"1"}, "after": {strconv.Itoa(middle)}}
-		page, err := client.Read(ctx, c, api.GetSettlements, query)
-		if err != nil {
-			return 0, fmt.Errorf("counting settlements: %w", err)
-		}
-		if len(page.Settlements) == 0 {
-			high = middle
-		} else {
-			low = middle + 1
-		}
+// countSettlements counts the settlements of a market in the index of statements, which also has the released ones.
+func countSettlements(ctx context.Context, c *client.Client, market string) (count int, err error) {
+	list, err := client.Read(ctx, c, api.GetMarketDays.Of(market), nil)
+	if err != nil {
+		return 0, fmt.Errorf("counting settlements: %w", err)
 	}
-	return low, nil
+	for _, day := range list.Days {
+		count += int(day.Settlements)
+	}
+	return count, nil
 }

@@ -36,6 +36,8 @@ type Summary struct {
 	SettledCPU       []NodeCPU `json:"settled_cpu_per_node,omitempty"`
 	SettledDriverCPU float64   `json:"settled_driver_cpu_us,omitempty"`
 
+	CaughtUp *CaughtUp `json:"caught_up,omitempty"`
+
 	// AgreementUsed is the amount that the readings used of their agreement, in minor units.
 	AgreementUsed string `json:"agreement_used,omitempty"`
 
@@ -79,6 +81,13 @@ type Again struct {
 	Spans     []Span  `json:"spans"`
 	DriverCPU float64 `json:"driver_cpu_seconds"`
 	NodeUsage []Node  `json:"per_node"`
+}
+
+// CaughtUp is phase settle with the work that busy nodes defer: the index of statements and the audit.
+type CaughtUp struct {
+	Seconds     float64   `json:"seconds"` // from the last closed reading until all nodes had caught up
+	SettledPerS float64   `json:"settled_per_s"`
+	CPU         []NodeCPU `json:"settled_cpu_per_node,omitempty"`
 }
 
 // NodeCPU is the processor time that one node used for each reading.
@@ -140,13 +149,16 @@ func (s Summary) WriteText(out io.Writer) {
 	if e := s.Etcd; e != nil {
 		say("%.0f puts/s of etcd %s (%d in %.1f s; %d members, %.0f bytes each), answered within %.1f ms (p50), %.1f ms (p99)",
 			e.PutsPerS, e.Version, e.Puts, e.Seconds, e.Members, e.PutBytes, e.P50Ms, e.P99Ms)
+		say("  readings/s are %.2f times that", e.Ratio)
 	}
 	if s.SettledSeconds > 0 {
 		say("%.0f settled/s (%d in %.1f s)", s.SettledPerS, s.Settled, s.SettledSeconds)
-		for _, n := range s.SettledCPU {
-			say("  %s%s: %.0f µs of processor time for each", n.Node, roleOf(n.Leader), n.CPUUs)
-		}
+		writeCPU(say, s.SettledCPU)
 		say("  this program, with the oracles' agents: %.0f µs for each", s.SettledDriverCPU)
+	}
+	if c := s.CaughtUp; c != nil {
+		say("%.0f settled/s with the statement index and the audit, which caught up in %.1f s more", c.SettledPerS, c.Seconds)
+		writeCPU(say, c.CPU)
 	}
 	if s.AgreementUsed != "" {
 		say("  all under an agreement, of which they used %s minor units", s.AgreementUsed)
@@ -169,6 +181,12 @@ func (s Summary) WriteText(out io.Writer) {
 	}
 	if s.Resent["RateLimited"] > 0 {
 		say("  the nodes limit the requests of one address and the readings of one meter (serve --checks-per-second, --rate-limit): they may accept more than this")
+	}
+}
+
+func writeCPU(say func(string, ...any), nodes []NodeCPU) {
+	for _, n := range nodes {
+		say("  %s%s: %.0f µs of processor time for each", n.Node, roleOf(n.Leader), n.CPUUs)
 	}
 }
 
