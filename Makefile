@@ -79,8 +79,8 @@ release: $(NFPM) ## build the programs for RELEASES (all of Linux, Windows and m
 profile: ## write the profile with which releases are optimized, from benchmarks in the new directory DIR
 	mkdir '$(DIR)'
 	CGO_ENABLED=0 go build -trimpath -o '$(DIR)/tallyvault' ./cmd/tallyvault
-	cd '$(DIR)' && ./tallyvault bench --dir each --for 8s --profiles profiles/each
-	cd '$(DIR)' && ./tallyvault bench --dir shared --for 8s --profiles profiles/shared --batch 1024 --per-signature 512
+	cd '$(DIR)' && ./tallyvault bench --dir each --agreements --for 8s --profiles profiles/each
+	cd '$(DIR)' && ./tallyvault bench --dir shared --agreements --for 8s --profiles profiles/shared --batch 1024 --per-signature 512
 	cd '$(DIR)' && go tool pprof -proto -output '$(CURDIR)/deploy/release.pgo' tallyvault profiles/*/node-?.cpu-*.pprof profiles/*/settle/*.pprof
 
 .PHONY: release-check
@@ -220,10 +220,17 @@ migration: build bin/tallyvault-e62c18a4 ## migrate a living cluster of v0.1.0, 
 	$(BUILT) go test -tags system ./cmd/internal/operator/migrate -run Living -count 1 -timeout 30m -old-program '$(CURDIR)/bin/tallyvault-e62c18a4'
 
 # The program of a release, from the history.
+define build-from-history
+@$(GIT) cat-file -e '$*^{commit}' || { echo "this clone lacks the commit $*; git fetch --unshallow gets it"; exit 1; }
+source=$$(mktemp -d); trap 'rm -rf "$$source"' EXIT; $(GIT) archive '$*' | tar -x -C "$$source"; \
+CGO_ENABLED=0 go -C "$$source" build $(1) -o '$(CURDIR)/$@' ./cmd/tallyvault
+endef
 bin/tallyvault-%:
-	@$(GIT) cat-file -e '$*^{commit}' || { echo "this clone lacks the commit $*; git fetch --unshallow gets it"; exit 1; }
-	source=$$(mktemp -d); trap 'rm -rf "$$source"' EXIT; $(GIT) archive '$*' | tar -x -C "$$source"; \
-	CGO_ENABLED=0 go -C "$$source" build -o '$(CURDIR)/$@' ./cmd/tallyvault
+	$(call build-from-history)
+
+# The same with the release's own profile, for comparisons of speed.
+bin/optimized-%:
+	$(call build-from-history,-trimpath -pgo=deploy/release.pgo)
 
 NIGHTLY = migration sim sim-eras soak fuzz race-all release-check
 .PHONY: nightly
@@ -348,8 +355,8 @@ dashboards: ## write the Grafana dashboards and the observability map anew
 	go test ./deploy/prometheus -run GeneratedFiles -update
 
 .PHONY: bench-etcd
-bench-etcd: build ## compare with etcd, or with its running cluster at URL, in the empty directory DIR
-	cd cmd/internal/lab/bench/etcd && go run . -program $(CURDIR)/bin/tallyvault -dir $(abspath $(DIR)) $(URL)
+bench-etcd: build ## compare with etcd, or with its running cluster at URL, in the empty directory DIR; takes FLAGS
+	cd cmd/internal/lab/bench/etcd && go run . -program $(CURDIR)/bin/tallyvault -dir $(abspath $(DIR)) -agreements $(FLAGS) $(URL)
 
 RTT       ?= 250ms
 BANDWIDTH ?= 10Mbit
@@ -363,9 +370,9 @@ bench-writes: build ## measure the bytes that a node writes to its own ext4 devi
 	cmd/internal/lab/bench/writes.sh bin/tallyvault '$(PROGRAM)' '$(DIR)' $(FLAGS)
 
 .PHONY: bench-compare
-bench-compare: bin/tallyvault-65fe5e51 ## measure a release of this source in turns with v1.1.1 and etcd, in the new directory DIR; takes an hour
+bench-compare: bin/optimized-ff9df6f8 ## measure a release of this source in turns with v1.3.0 and etcd, in the new directory DIR; takes over an hour
 	$(MAKE) release RELEASES=$$(go env GOARCH) DIST=bin/measured
-	cmd/internal/lab/bench/compare.sh bin/tallyvault-65fe5e51 bin/measured/tallyvault-linux-$$(go env GOARCH) '$(DIR)'
+	cmd/internal/lab/bench/compare.sh bin/optimized-ff9df6f8 bin/measured/tallyvault-linux-$$(go env GOARCH) '$(DIR)'
 
 .PHONY: clean
 clean: ## delete everything built, including tools

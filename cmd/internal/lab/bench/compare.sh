@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # compare.sh OLD NEW DIR: measures the programs OLD and NEW in turns, and three members of etcd beside them, in the new
-# directory DIR. It needs etcd in PATH. ROUNDS is the number of turns at full load.
+# directory DIR. ROUNDS is the number of pairs at full load. Each program runs its newest protocol version.
 # docs/performance.md has the figures.
 set -euo pipefail
 old=$(realpath "$1") new=$(realpath "$2") dir=$(realpath -m "$3")
@@ -16,8 +16,10 @@ measure() {
 
 for ((round = 0; round < ${ROUNDS:-5}; round++)); do
 	for program in "$old" "$new"; do
-		measure "$program, shared signatures" "$program" bench --for 6s --batch 1024 --per-signature 512
-		measure "$program and etcd" "$dir/beside-etcd" -program "$program" -for 4s
+		measure "$program, shared signatures" "$program" bench --agreements --for 6s --batch 1024 --per-signature 512
+		beside=("$dir/beside-etcd" -program "$program" -agreements -for 6s)
+		measure "$program and etcd, a signature each" "${beside[@]}"
+		measure "$program and etcd, shared signatures" "${beside[@]}" -batch 1024 -per-signature 512
 	done
 done
 for program in "$old" "$new"; do

@@ -7,10 +7,10 @@
 //
 //	go run . -program ../../../../../bin/tallyvault -dir DIR http://127.0.0.1:2379
 //
-// Without URLs it starts the members of etcd itself. With -rtt it puts links between them and between the nodes, and
-// runs the measurements of "tallyvault bench --rtt" on both.
+// Without URLs it starts the members of etcd itself, as processes of this program, which contains etcd's server. With -rtt
+// it puts links between them and between the nodes, and runs the measurements of "tallyvault bench --rtt" on both.
 //
-// This is a module of its own: etcd's client brings gRPC with it, which no node needs.
+// This is a module of its own: etcd brings gRPC with it, which no node needs.
 // docs/performance.md has the figures.
 package main
 
@@ -33,6 +33,7 @@ import (
 )
 
 func main() {
+	serveIfMember()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	os.Exit(run(ctx, os.Args[1:], os.Stdout, os.Stderr))
@@ -41,7 +42,6 @@ func main() {
 // options are the command line.
 type options struct {
 	config bench.Config
-	etcd   string   // the program, for a cluster of its own
 	urls   []string // of a running cluster
 	asJSON bool
 }
@@ -78,10 +78,11 @@ func parse(args []string, stderr io.Writer) (o options, err error) {
 	flags := flag.NewFlagSet("etcd", flag.ContinueOnError)
 	flags.SetOutput(stderr)
 	flags.StringVar(&config.Program, "program", "tallyvault", "the tallyvault `binary` that runs the nodes")
-	flags.StringVar(&o.etcd, "etcd", "etcd", "the etcd `binary` that runs the members, if no URL is given")
 	flags.StringVar(&config.Dir, "dir", "", "empty or absent `directory` for the clusters; with URLs, on the disk that etcd uses too")
 	flags.IntVar(&config.Nodes, "nodes", 3, "nodes, and members of etcd: 3, 5 or 7")
-	flags.IntVar(&config.Batch, "batch", 128, "readings in a request, and puts in a transaction; etcd takes 128 by default")
+	flags.IntVar(&config.Batch, "batch", 128, "readings in a request, and puts in a transaction; etcd at a URL takes 128 by default")
+	flags.IntVar(&config.PerSignature, "per-signature", 1, "readings under one signature; each is still a put, with its share of the bytes")
+	flags.BoolVar(&config.Agreements, "agreements", false, "activate the latest protocol version, and put all meters under an agreement")
 	flags.IntVar(&config.Clients, "clients", 0, "concurrent requests (default 16, with -batch 1 256, with -rtt 64)")
 	flags.DurationVar(&config.For, "for", 0, "how long each phase sends readings (default 15s), or with -rtt each block (default 4s)")
 	rtt := flags.Duration("rtt", 0, "round trip between each two nodes and each two members, such as 250ms")
@@ -116,7 +117,7 @@ func (o options) measure(ctx context.Context) (bench.Summary, error) {
 	if len(o.urls) > 0 {
 		return compare(ctx, o.config, o.urls)
 	}
-	own, err := startMembers(ctx, o.etcd, o.config)
+	own, err := startMembers(ctx, o.config)
 	if err != nil {
 		return bench.Summary{}, err
 	}

@@ -7,9 +7,12 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"sync"
 	"time"
+
+	"go.etcd.io/etcd/server/v3/etcdmain"
 
 	"github.com/tallyvault/tallyvault/cmd/internal/lab/bench"
 	"github.com/tallyvault/tallyvault/cmd/internal/lab/child"
@@ -21,7 +24,19 @@ import (
 // healthyWithin bounds the first election.
 const healthyWithin = time.Minute
 
-// members are the processes of an etcd cluster on this machine. They have etcd's default settings.
+// memberName is the name under which this program runs itself as a member.
+const memberName = "etcd-member"
+
+// serveIfMember runs etcd's own main function, and exits, if this process was started as a member.
+func serveIfMember() {
+	if os.Args[0] == memberName {
+		etcdmain.Main(os.Args)
+		os.Exit(0)
+	}
+}
+
+// members are the processes of an etcd cluster on this machine. They have etcd's default settings, but take a whole
+// batch in one transaction.
 type members struct {
 	urls       []string       // for clients
 	listening  []string       // addresses for other members
@@ -34,10 +49,7 @@ type members struct {
 }
 
 // startMembers starts a member for each node of the configuration, with the same links, and waits for a leader.
-func startMembers(ctx context.Context, program string, config bench.Config) (*members, error) {
-	if _, err := exec.LookPath(program); err != nil {
-		return nil, fmt.Errorf("install etcd (Debian's package is etcd-server), or name it with -etcd: %w", err)
-	}
+func startMembers(ctx context.Context, config bench.Config) (*members, error) {
 	if err := os.MkdirAll(config.Dir, 0o700); err != nil {
 		return nil, err
 	}
@@ -53,15 +65,19 @@ func startMembers(ctx context.Context, program string, config bench.Config) (*me
 		m.urls = append(m.urls, "http://"+a.API)
 		m.listening = append(m.listening, a.Peer)
 	}
-	if err := m.start(ctx, program, config); err != nil {
+	if err := m.start(ctx, config); err != nil {
 		m.stop()
 		return nil, fmt.Errorf("starting etcd in %s: %w", config.Dir, err)
 	}
 	return m, nil
 }
 
-func (m *members) start(ctx context.Context, program string, config bench.Config) error {
+func (m *members) start(ctx context.Context, config bench.Config) error {
 	if err := m.connect(ctx, config.Link); err != nil {
+		return err
+	}
+	program, err := os.Executable()
+	if err != nil {
 		return err
 	}
 	var all []string
@@ -73,7 +89,8 @@ func (m *members) start(ctx context.Context, program string, config bench.Config
 		dir := filepath.Join(config.Dir, name)
 		cmd := exec.Command(program, "--name", name, "--data-dir", dir, "--initial-cluster", strings.Join(all, ","),
 			"--listen-peer-urls", "http://"+m.listening[i], "--initial-advertise-peer-urls", "http://"+m.advertised[i],
-			"--listen-client-urls", m.urls[i], "--advertise-client-urls", m.urls[i])
+			"--listen-client-urls", m.urls[i], "--advertise-client-urls", m.urls[i], "--max-txn-ops", strconv.Itoa(bench.MaxBatch))
+		cmd.Args[0] = memberName
 		process, err := child.StartLogged(cmd, dir+".log")
 		if err != nil {
 			return err
