@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"net/url"
-	"slices"
 	"strconv"
 	"sync"
 )
@@ -24,10 +23,8 @@ func (a *Agent) runMarkets(ctx context.Context) error {
 			return err
 		}
 		for market, w := range voters {
-			if slices.Equal(w.recoveries, a.config.Client.Recoveries()) { // a recovery can open closed readings again
-				started[market] = true
-				parts.Go(func() { w.run(ctx) })
-			}
+			started[market] = true
+			parts.Go(func() { w.run(ctx) })
 		}
 		sleep(ctx, pauseOnError)
 	}
@@ -44,8 +41,8 @@ func (a *Agent) prepareVoters(ctx context.Context, except map[string]bool) map[s
 		}
 		w := &marketVoter{
 			agent: a, market: market, lane: strconv.Itoa(i), decided: map[uint64]ballot{}, facts: map[string]*Facts{},
-			evaluator: NewEvaluator(a.config.Policy, a.references.Current()), recoveries: a.config.Client.Recoveries(),
-			log: a.config.Logger.With("market", market, "oracle_key", a.signer.KeyID().String()),
+			evaluator: NewEvaluator(a.config.Policy, a.references.Current()),
+			log:       a.config.Logger.With("market", market, "oracle_key", a.signer.KeyID().String()),
 		}
 		if err := w.prepareRestore(ctx); err == nil {
 			voters[market] = w
@@ -69,6 +66,8 @@ func (w *marketVoter) prepareRestore(ctx context.Context) error {
 }
 
 // fetchClosed requests the number up to which the market's readings are closed. One lying node cannot raise it.
+// A later recovery may open some of them again. It then either keeps this oracle's vote, which [marketVoter.voted]
+// finds, or loses it, and an attestation of the old era never takes effect.
 func (w *marketVoter) fetchClosed(ctx context.Context) error {
 	page, err := w.agent.config.Client.Feed(ctx, w.market, 0, url.Values{"limit": {"1"}, "consistency": {"linearizable"}})
 	if err != nil {
