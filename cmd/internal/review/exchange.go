@@ -139,7 +139,8 @@ func (k MeterComparison) retiredCatchUp(m api.Meter, units api.Uint64) string {
 		stake = k.atMarketsPrice(m, units, uint64(market.UnitPrice))
 	}
 	return fmt.Sprintf("This FORFEITS %s that oracles accepted, and that wait until they fit the capacity of meter %s, "+
-		"unless a reading that is measured by its end credits them.%s The meter's page, and explain, say when they fit.",
+		"unless a reading that is measured by its end credits them.%s "+
+		"The command explain says when they fit, and so does the meter's page once it warns of the wait.",
 		QuantityOf(m, units), m.Meter, stake)
 }
 
