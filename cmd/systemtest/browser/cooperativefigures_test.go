@@ -20,7 +20,7 @@ func transfersIn(file string) (cells []string) {
 	return cells
 }
 
-// shows waits until a page has all texts, whatever its white space. It must have no command, and no barrier.
+// shows waits until a page has all texts, whatever its white space. It must have no words for a terminal.
 func (n newcomer) shows(path string, texts ...string) {
 	n.t.Helper()
 	rig.AwaitWithin(n.t, patience, "the figures of "+path, func() error {
