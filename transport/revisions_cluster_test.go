@@ -9,6 +9,7 @@ import (
 
 	"github.com/tallyvault/tallyvault/fsm"
 	"github.com/tallyvault/tallyvault/oracle"
+	"github.com/tallyvault/tallyvault/transport/api"
 )
 
 // The rows of a meter add up to its total after disputes of both kinds.
@@ -31,6 +32,12 @@ func TestSystemReadingsShowTheirDisputes(t *testing.T) {
 	agreed("sunny", "city", oracle.WronglyExcluded, 11_000)
 	agreed("city", "sunny", oracle.NotOwed, 2_000)
 
+	v.catchUp()
+	var one api.OneSettlement
+	err := v.Client("city", 0).Get(v.Context(), string(api.GetSettlement.Of(energy, strconv.FormatUint(settlement, 10))), nil, &one)
+	if err != nil || one.ReclaimedUnits != 3_000 {
+		t.Errorf("%d units are reclaimed: %v", one.ReclaimedUnits, err)
+	}
 	v.page("city", "/meters/roof", "In 30 days 5 kWh", "8 kWh, counted from 1.000 kWh; the oracles excluded 4 kWh",
 		"3 kWh restored after a dispute 6 kWh refunded after a dispute")
 	v.page("sunny", "/meters/roof", "Earned 125 BLOCK", "198 BLOCK +75 BLOCK -148 BLOCK")
