@@ -350,7 +350,7 @@ func TestMeterHistory(t *testing.T) {
 		{oracle.Meter{BaseMeasuredAt: 40, Excluded: 900}, 7, 0},
 		{oracle.Meter{BaseMeasuredAt: 50}, 8, 0}, // the register fell back
 	} {
-		h = h.next(step.meter, int64(i+1))
+		h = h.next(step.meter, 0, int64(i+1))
 		if h.sentAt != step.sentAt || h.lost != step.lost {
 			t.Errorf("step %d: %+v", i, h)
 		}

@@ -24,6 +24,8 @@ type exclusions struct {
 	readings int // with an exclusion
 	causes   map[string]bool
 	units    uint64
+	// No dispute concerns these units of the newest settlement or span.
+	undisputed uint64
 
 	// The provider can still claim these of the units.
 	claimable uint64
@@ -115,16 +117,30 @@ func (s *Sight) amount(a oracle.Amount) string { return s.Money().Phrase().Amoun
 
 // eachExcluded returns a finding for each meter whose exclusions are selected.
 func (s *Sight) eachExcluded(list *shortlist, selects func(*exclusions) bool, say func(oracle.Meter, *exclusions) string) []Finding {
-	if s.memory.excluded == nil {
-		s.memory.excluded = s.sumExclusions()
-	}
-	for _, id := range slices.Sorted(maps.Keys(s.memory.excluded)) {
-		if x := s.memory.excluded[id]; selects(x) {
+	all := s.excluded()
+	for _, id := range slices.Sorted(maps.Keys(all)) {
+		if x := all[id]; selects(x) {
 			m, _ := s.Oracle().Meter(id)
 			list.add(id, m, func() Finding { return Finding{Sentence: say(m, x)} })
 		}
 	}
 	return list.findings()
+}
+
+// excluded returns the result of sumExclusions for this round.
+func (s *Sight) excluded() map[string]*exclusions {
+	if s.memory.excluded == nil {
+		s.memory.excluded = s.sumExclusions()
+	}
+	return s.memory.excluded
+}
+
+// undisputedLoss returns the units that the settlement of a meter's newest reading has excluded, and that no dispute concerns.
+func (s *Sight) undisputedLoss(m oracle.Meter) uint64 {
+	if x := s.excluded()[m.ID]; x != nil {
+		return x.undisputed
+	}
+	return 0
 }
 
 // sumExclusions returns the sums of the meters with exclusions. The sheet of a claim shows those of its meters.
@@ -142,6 +158,9 @@ func (s *Sight) sumExclusions() map[string]*exclusions {
 			sums[m.ID] = &exclusions{causes: map[string]bool{}}
 		}
 		s.addExclusion(sums[m.ID], set, ends)
+		if set.Number == 0 || set.ToMeasuredAt == m.BaseMeasuredAt {
+			sums[m.ID].undisputed = set.ExcludedAfter - set.ExcludedBefore - set.Reclaimed
+		}
 	})
 	if len(sums) == 0 {
 		return sums

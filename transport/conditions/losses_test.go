@@ -211,8 +211,26 @@ func TestJournalReadsAreBounded(t *testing.T) {
 func TestRestoredUnitsAreNotLostAfterEarlierExclusions(t *testing.T) {
 	h := meterHistory{base: 1, excluded: 600}
 	for _, c := range []struct{ excluded, lost uint64 }{{900, 300}, {700, 100}, {600, 0}} {
-		if h = h.next(oracle.Meter{BaseMeasuredAt: 2, Excluded: c.excluded}, 0); h.lost != c.lost {
+		if h = h.next(oracle.Meter{BaseMeasuredAt: 2, Excluded: c.excluded}, 0, 0); h.lost != c.lost {
 			t.Errorf("with %d excluded units, %d are lost, want %d", c.excluded, h.lost, c.lost)
 		}
 	}
+}
+
+func TestOnlyItsOwnRestorationLowersTheLatestLoss(t *testing.T) {
+	v := newVillage(t, func(m *genesis.Market) { m.DisputeBond = 1 })
+	v.deposit("provider/sunny")
+	v.decide(accept, 1_000)
+	v.decide(exclude(18_000, oracle.ExcludedNight), 19_000)
+	v.expect(api.MeterNotCounting)
+	v.decide(exclude(18_900, oracle.ExcludedNight), 19_900)
+	v.expect(api.MeterNotCounting, "excluded 0.900 kWh")
+	restore := func(settlement, units uint64) { // the disputes have the numbers of their settlements
+		v.dispute("sunny", oracle.WronglyExcluded, settlement, units)
+		v.do("city", fsm.TypeAgree, fsm.Agree{Header: v.header("0"), Market: "energy", Disputes: []uint64{settlement}})
+	}
+	restore(1, 1_000)
+	v.expect(api.MeterNotCounting, "excluded 0.900 kWh")
+	restore(2, 600)
+	v.expect(api.MeterNotCounting, "excluded 0.300 kWh")
 }

@@ -64,8 +64,9 @@ type meterHistory struct {
 	lost     uint64 // the units of it that oracles excluded
 }
 
-// next returns the history with a newer state of the meter.
-func (h meterHistory) next(m oracle.Meter, now int64) meterHistory {
+// next returns the history with a newer state of the meter. Its total does not show which settlement a dispute has
+// restored. But it cannot be the undisputed units, which the settlement of the newest reading has excluded.
+func (h meterHistory) next(m oracle.Meter, undisputed uint64, now int64) meterHistory {
 	if m.Uncredited != h.uncredited {
 		h.uncredited, h.sentAt = m.Uncredited, now
 	}
@@ -75,7 +76,8 @@ func (h meterHistory) next(m oracle.Meter, now int64) meterHistory {
 		h.base, h.excluded = m.BaseMeasuredAt, m.Excluded
 	}
 	if m.Excluded < h.excluded { // a dispute has restored some
-		h.lost -= min(h.lost, h.excluded-m.Excluded)
+		disputed := h.lost - min(h.lost, undisputed)
+		h.lost -= min(disputed, h.excluded-m.Excluded)
 		h.excluded = m.Excluded
 	}
 	return h
@@ -83,7 +85,7 @@ func (h meterHistory) next(m oracle.Meter, now int64) meterHistory {
 
 // meter returns the history of a meter with its present state. At the first look at all meters, earlier
 // exclusions are no news.
-func (m *memory) meter(meter oracle.Meter, now int64, first bool) meterHistory {
+func (m *memory) meter(meter oracle.Meter, undisputed uint64, now int64, first bool) meterHistory {
 	if meter.Uncredited == 0 && meter.Excluded == 0 {
 		delete(m.meters, meter.ID)
 		return meterHistory{}
@@ -92,7 +94,7 @@ func (m *memory) meter(meter oracle.Meter, now int64, first bool) meterHistory {
 	if first {
 		h.base, h.excluded = meter.BaseMeasuredAt, meter.Excluded
 	}
-	h = h.next(meter, now)
+	h = h.next(meter, undisputed, now)
 	m.meters[meter.ID] = h
 	return h
 }

@@ -22,7 +22,7 @@ func (s *Sight) metersNotCounting() []Finding {
 		s.memory.meters = map[string]meterHistory{}
 	}
 	return s.eachMeter(func(m oracle.Meter) (Finding, bool) {
-		lost := s.memory.meter(m, s.Now(), first).lost
+		lost := s.memory.meter(m, s.undisputedLoss(m), s.Now(), first).lost
 		if m.Uncredited == 0 && lost == 0 {
 			return Finding{}, false
 		}
