@@ -160,7 +160,7 @@ groups:
         keep_firing_for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.node }}: Are the conditions up to date? A node's last checks are older than 15 s, or 2 min for those of all meters and payers."
+          summary: "{{ $labels.node }}: Are the conditions up to date? A node's last checks are older than 15 s, or 2 min for those of all meters and payers; more beyond 500,000 meters and settlements."
           who_can_act: "its operator"
           next_step: "tallyvault status"
           runbook: "runbooks/node-down.md#the-conditions-are-stale"

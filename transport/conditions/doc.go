@@ -7,7 +7,8 @@
 //
 // A [Watcher] repeats all checks every two seconds, and remembers what only a comparison over time can
 // show, such as an oracle that stopped. Checks that walk over all meters or payers have rounds of their
-// own: with very many records these are less frequent, and do not delay the others. Some causes are only in
+// own: with very many records these are less frequent, and do not delay the others. They pause for at most 30 s,
+// and beyond 500,000 meters and unreleased settlements for longer in proportion. Some causes are only in
 // the journal. A round reads a limited number of them, and a finding lacks its cause until then.
 //
 // A finding states whose records it shows. Without a key, readers get only the findings about the

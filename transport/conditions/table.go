@@ -132,7 +132,7 @@ const Stale = "conditions_stale"
 
 // staleRow is raised by [Watcher.Latest], since a check that hangs cannot report that itself.
 var staleRow = Row{
-	Stale, api.Warning, "Are the conditions up to date?", "a node's last checks are older than 15 s, or 2 min for those of all meters and payers",
+	Stale, api.Warning, "Are the conditions up to date?", "a node's last checks are older than 15 s, or 2 min for those of all meters and payers; more beyond 500,000 meters and settlements",
 	operator, doctorCommand, "node-down.md#the-conditions-are-stale", func(*Sight) []Finding { return nil }, quick,
 }
 

@@ -17,15 +17,30 @@ const (
 	// share times its duration, so that the rounds use little of a processor.
 	every = 2 * time.Second
 	share = 50
+	// usualRecords is the number of meters and settlements up to which the slow rounds keep their schedule.
+	usualRecords = 500_000
 )
 
 // A schedule bounds the age of a round's results. A round may have taken long only because the machine stalled.
-type schedule struct{ longestPause, staleAfter time.Duration }
+// So only the number of records can raise the bounds.
+type schedule struct {
+	longestPause, staleAfter time.Duration
+	grows                    bool // in proportion, beyond usualRecords
+}
 
 var (
 	quickSchedule = schedule{longestPause: 2 * every, staleAfter: 15 * time.Second}
-	slowSchedule  = schedule{longestPause: 30 * time.Second, staleAfter: 2 * time.Minute}
+	slowSchedule  = schedule{longestPause: 30 * time.Second, staleAfter: 2 * time.Minute, grows: true}
 )
+
+// at returns the schedule for so many records.
+func (s schedule) at(records int) schedule {
+	if s.grows && records > usualRecords {
+		s.longestPause = s.longestPause / usualRecords * time.Duration(records)
+		s.staleAfter = s.staleAfter / usualRecords * time.Duration(records)
+	}
+	return s
+}
 
 // Watcher checks all conditions again and again.
 type Watcher struct {
@@ -117,10 +132,14 @@ type round struct {
 // A datedReport is a report with the beginning of its checks, by the monotonic clock.
 type datedReport struct {
 	Report
-	began time.Time
+	began    time.Time
+	schedule // at the size of the state that the checks saw
 }
 
-func (r *round) isStale() bool { return time.Since(r.latest.Load().began) > r.staleAfter }
+func (r *round) isStale() bool {
+	latest := r.latest.Load()
+	return time.Since(latest.began) > latest.staleAfter
+}
 
 // stale returns the finding that the report is too old.
 func (r *datedReport) stale() Found {
@@ -133,7 +152,7 @@ func (r *round) repeat(ctx context.Context, look func() *Sight) {
 		began := time.Now()
 		r.check(*look(), began)
 		select {
-		case <-time.After(min(max(every, share*time.Since(began)), r.longestPause)):
+		case <-time.After(min(max(every, share*time.Since(began)), r.latest.Load().longestPause)):
 		case <-ctx.Done():
 		}
 	}
@@ -149,7 +168,8 @@ func (r *round) check(s Sight, began time.Time) {
 	for _, f := range report.Found {
 		report.addMeters(f.Name, f.Finding)
 	}
-	r.latest.Store(&datedReport{report, began})
+	_, settlements := s.Oracle().CountOpen()
+	r.latest.Store(&datedReport{report, began, r.at(s.Oracle().CountMeters() + settlements)})
 }
 
 // addMeters remembers the condition of the meters that a finding is about.

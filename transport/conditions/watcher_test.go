@@ -41,3 +41,12 @@ func TestAStallDoesNotSilenceANode(t *testing.T) {
 		}
 	})
 }
+
+func TestOnlyVeryManyRecordsSlowTheWalks(t *testing.T) {
+	if slowSchedule.at(usualRecords) != slowSchedule || quickSchedule.at(4*usualRecords) != quickSchedule {
+		t.Error("a schedule has changed")
+	}
+	if got := slowSchedule.at(4 * usualRecords); got.longestPause != 2*time.Minute || got.staleAfter != 8*time.Minute {
+		t.Errorf("got %+v", got)
+	}
+}
