@@ -50,6 +50,7 @@ type table struct {
 	root    *group
 	damage  error // the first that was found
 	scratch []byte
+	reading []row // of the group that is being read
 }
 
 // storedKey returns the key in the file of a row of a level. Higher levels come first, so they share few pages.
@@ -72,6 +73,7 @@ func (t *table) checksum(rows []row) []byte {
 // readGroup reads the rows of a level between two keys, and compares them with their checksum.
 func (t *table) readGroup(level int, from, to, checksum []byte) (*group, error) {
 	g, first := &group{from: from, to: to}, storedKey(level, from)
+	t.reading = t.reading[:0]
 	if stored := t.tx.Bucket(bucketRows); stored != nil {
 		c := stored.Cursor()
 		for key, value := c.Seek(first); len(key) > 0 && key[0] == first[0]; key, value = c.Next() {
@@ -81,9 +83,10 @@ func (t *table) readGroup(level int, from, to, checksum []byte) (*group, error) 
 			if value == nil { // bbolt may return an empty value so
 				value = []byte{}
 			}
-			g.rows = append(g.rows, row{key[1:], value})
+			t.reading = append(t.reading, row{key[1:], value})
 		}
 	}
+	g.rows = slices.Clone(t.reading)
 	if !bytes.Equal(t.checksum(g.rows), checksum) {
 		return nil, damaged("rows are lost or changed from key %q on, in level %d", from, level)
 	}

@@ -2,6 +2,7 @@ package statements
 
 import (
 	"bytes"
+	"iter"
 	"slices"
 
 	"go.etcd.io/bbolt"
@@ -109,36 +110,44 @@ func (t *table) groupsOf(level int, changes []row) ([]*group, error) {
 
 // regroup applies sorted changes to their groups, and returns the changes of the level above.
 func (t *table) regroup(level int, groups []*group, changes []row) []row {
-	var above, rows []row
+	above := make([]row, 0, 3*len(groups))
 	for _, g := range groups {
 		above = append(above, row{key: g.from}) // a later change of this key keeps the group
-		rows = append(rows, g.rows...)
 	}
-	rows = merge(rows, changes)
-	from, first := groups[0].from, 0
-	for i, r := range rows {
+	from := groups[0].from
+	var rows []row // of the group that begins there
+	for r := range merged(groups, changes) {
 		if begins(r.key, level) && !bytes.Equal(r.key, from) {
-			above = append(above, row{from, t.checksum(rows[first:i])})
-			from, first = r.key, i
+			above = append(above, row{from, t.checksum(rows)})
+			from, rows = r.key, rows[:0]
 		}
+		rows = append(rows, r)
 	}
-	return lastOfEachKey(append(above, row{from, t.checksum(rows[first:])}))
+	return lastOfEachKey(append(above, row{from, t.checksum(rows)}))
 }
 
-// merge applies sorted changes to sorted rows.
-func merge(rows, changes []row) []row {
-	merged := make([]row, 0, len(rows)+len(changes))
-	for _, c := range changes {
-		for len(rows) > 0 && bytes.Compare(rows[0].key, c.key) < 0 {
-			merged = append(merged, rows[0])
-			rows = rows[1:]
+// merged returns the rows of some groups after sorted changes, in order.
+func merged(groups []*group, changes []row) iter.Seq[row] {
+	return func(yield func(row) bool) {
+		for _, g := range groups {
+			for _, r := range g.rows {
+				replaced := false
+				for len(changes) > 0 && bytes.Compare(changes[0].key, r.key) <= 0 {
+					replaced = bytes.Equal(changes[0].key, r.key)
+					if changes[0].value != nil && !yield(changes[0]) {
+						return
+					}
+					changes = changes[1:]
+				}
+				if !replaced && !yield(r) {
+					return
+				}
+			}
 		}
-		if len(rows) > 0 && bytes.Equal(rows[0].key, c.key) {
-			rows = rows[1:]
-		}
-		if c.value != nil {
-			merged = append(merged, c)
+		for _, c := range changes {
+			if c.value != nil && !yield(c) {
+				return
+			}
 		}
 	}
-	return append(merged, rows...)
 }
