@@ -34,6 +34,10 @@ func (t tally) plus(u tally) tally {
 	return tally{t[0].AddWrap(u[0]), t[1].AddWrap(u[1]), t[2].AddWrap(u[2])}
 }
 
+func (t *tally) add(units, gross, fee uint128.Uint128) {
+	t[0], t[1], t[2] = t[0].AddWrap(units), t[1].AddWrap(gross), t[2].AddWrap(fee)
+}
+
 func (t tally) minus(u tally) tally {
 	return tally{t[0].SubWrap(u[0]), t[1].SubWrap(u[1]), t[2].SubWrap(u[2])}
 }
@@ -140,7 +144,10 @@ func (w *Writer) addRevisions() error {
 	for d, revisions := range w.revisions {
 		changes := map[Day]*quarters{}
 		for _, r := range revisions {
-			r.spread(changes)
+			if r.before.exists() {
+				r.before.spread(changes, true)
+			}
+			r.after.spread(changes, false)
 		}
 		for day, change := range changes {
 			for _, account := range d.accounts {
@@ -160,17 +167,12 @@ func (w *Writer) addRevisions() error {
 	return nil
 }
 
-// spread adds a revision to the quarters of its days. It omits those that are too old for any reader.
-func (r *revision) spread(days map[Day]*quarters) {
-	until := func(t int64) tally {
-		if !r.before.exists() {
-			return r.after.until(t)
-		}
-		return r.after.until(t).minus(r.before.until(t))
-	}
-	first, last := r.after.times()
+// spread adds a settlement to the quarters of its days, or subtracts it. It omits those that are too old for any reader.
+func (m *measured) spread(days map[Day]*quarters, subtract bool) {
+	first, last := m.times()
 	t := max(first, last-(EnergyDays+2)*dayMs, 0) / quarterMs * quarterMs
-	for reached := until(t); t <= last; {
+	units, gross, fee := m.partUntil(t)
+	for t <= last {
 		day := DayOf(t)
 		if days[day] == nil {
 			days[day] = new(quarters)
@@ -178,11 +180,13 @@ func (r *revision) spread(days map[Day]*quarters) {
 		q := days[day]
 		for i := t % dayMs / quarterMs; i < quartersPerDay && t <= last; i++ {
 			t += quarterMs
-			next := until(t)
-			for k := range next { // in place, since a month has 3,000 quarters
-				q[i][k] = q[i][k].AddWrap(next[k].SubWrap(reached[k]))
+			nextUnits, nextGross, nextFee := m.partUntil(t)
+			if subtract {
+				q[i].add(units.SubWrap(nextUnits), gross.SubWrap(nextGross), fee.SubWrap(nextFee))
+			} else {
+				q[i].add(nextUnits.SubWrap(units), nextGross.SubWrap(gross), nextFee.SubWrap(fee))
 			}
-			reached = next
+			units, gross, fee = nextUnits, nextGross, nextFee
 		}
 	}
 }

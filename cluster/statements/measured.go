@@ -44,11 +44,16 @@ func (m *measured) exists() bool { return len(m.counted) > 0 }
 // until returns the part that was measured up to a time. The part of a period is the difference of two such results, so
 // rounding loses nothing. Refunded units are the highest ones, as in the rules, and the money follows the units.
 func (m *measured) until(t int64) tally {
+	units, gross, fee := m.partUntil(t)
+	return tally{units, gross, fee}
+}
+
+func (m *measured) partUntil(t int64) (units, gross, fee uint128.Uint128) {
 	if t >= m.counted.last().at {
-		return tally{uint128.From64(m.units), m.gross, m.fee}
+		return uint128.From64(m.units), m.gross, m.fee
 	}
-	units := min(m.counted.at(t), m.units)
-	return tally{uint128.From64(units), share(m.gross, units, m.units), share(m.fee, units, m.units)}
+	part := min(m.counted.at(t), m.units)
+	return uint128.From64(part), share(m.gross, part, m.units), share(m.fee, part, m.units)
 }
 
 // times returns the first and the last ms of measuring. A reading at midnight ends the day before.
