@@ -169,8 +169,8 @@ func TestAuditorKeepsItsBooks(t *testing.T) {
 func TestFollowersRestDuringADigest(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := leafFollower{replica: new(replica), share: leafShare, load: loadMeter{looked: time.Now()}}
-		f.replica.digesting.Add(1)
-		time.AfterFunc(900*time.Millisecond, func() { f.replica.digesting.Add(-1) })
+		f.replica.digests.running.Add(1)
+		time.AfterFunc(900*time.Millisecond, func() { f.replica.digests.running.Add(-1) })
 		began := time.Now()
 		if f.rest(t.Context(), time.Minute); time.Since(began) != time.Second {
 			t.Errorf("it rested for %v, want until its next look after the digest", time.Since(began))

@@ -41,6 +41,7 @@
 //	tick.go clock.go                         ticks, cuts, the time of the committee
 //	clockdoubt.go                            the wait for clocks that jump ahead
 //	replica.go record.go applied.go          Apply, the journal, and the announcement
+//	digester.go                              digests of frozen states, beside Apply
 //	finality.go collect.go proofs.go         cosignatures, checkpoints, and proofs under them
 //	flush.go                                 late cosignatures of the last checkpoint
 //	witnessing.go                            cosignatures of outside witnesses

@@ -116,7 +116,7 @@ func (n *Node) readNewestSnapshot() error {
 
 // dryStart applies everything that Raft would, and then does the first work of the node's goroutines.
 func (n *Node) dryStart(ctx context.Context, report *DryRunReport) error {
-	defer n.replica.digests.Wait()
+	defer n.replica.digests.wait()
 	store, err := n.consensus.openStores()
 	if err != nil {
 		return err

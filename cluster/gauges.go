@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"slices"
+	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 
@@ -24,6 +25,10 @@ type gaugeSink chan<- prometheus.Metric
 
 func (out gaugeSink) gauge(d *prometheus.Desc, value float64, labels ...string) {
 	out <- prometheus.MustNewConstMetric(d, prometheus.GaugeValue, value, labels...)
+}
+
+func (out gaugeSink) counter(d *prometheus.Desc, value float64, labels ...string) {
+	out <- prometheus.MustNewConstMetric(d, prometheus.CounterValue, value, labels...)
 }
 
 // nodeGauges are the gauges of this node.
@@ -91,6 +96,11 @@ var descStorageErrors = describe("tallyvault_storage_errors_total", "Errors of s
 
 var descRepairs = describe("tallyvault_journal_repairs_total", "Files of the journal that the node has repaired.")
 
+var (
+	descDigesting  = describe("tallyvault_digest_seconds_total", "Time that this node's finished digests of its state took.")
+	descDigestWait = describe("tallyvault_digest_wait_seconds_total", "Time for which this node applied no entry, because a digest was due and not ready.")
+)
+
 // Gauges of the replicated state, equal on all nodes that are up to date.
 var (
 	descCredits  = describe("energy_pending_credits_total", "Settlements that are not released yet, or still disputed.", "market")
@@ -129,6 +139,8 @@ func (c nodeCollector) Describe(out chan<- *prometheus.Desc) {
 	}
 	out <- descStorageErrors
 	out <- descRepairs
+	out <- descDigesting
+	out <- descDigestWait
 	for _, d := range slices.Concat(agreementGauges, budgetGauges, []*prometheus.Desc{
 		descProviders, descScore, descConfidence, descCredits, descDisputes, descOracles, descDepth, descTreasury, descBacklog, descOverdue, descCount, descVolume, descInflow, descUtilization, descMargin,
 		descAgreements, descOwedCount, descOwed, descSetAside, descDebited, descAdmins, descThreshold, descDelay, descDelayed,
@@ -144,9 +156,12 @@ func (c nodeCollector) Collect(to chan<- prometheus.Metric) {
 		out.gauge(g.desc, g.value(c.node, status))
 	}
 	for _, part := range storagefault.Parts() {
-		out <- prometheus.MustNewConstMetric(descStorageErrors, prometheus.CounterValue, float64(c.node.storage.Count(part)), string(part))
+		out.counter(descStorageErrors, float64(c.node.storage.Count(part)), string(part))
 	}
-	out <- prometheus.MustNewConstMetric(descRepairs, prometheus.CounterValue, float64(status.Repairs))
+	out.counter(descRepairs, float64(status.Repairs))
+	digests := &c.node.replica.digests
+	out.counter(descDigesting, time.Duration(digests.total.Load()).Seconds())
+	out.counter(descDigestWait, digests.waiting.total().Seconds())
 	view := c.node.View()
 	collectMarkets(view, c.node.config.NameProviders, out)
 	collectTreasury(view, out)

@@ -41,7 +41,7 @@ func (m *loadMeter) isBusy(r *replica) bool {
 		working := r.working.total()
 		m.looked, m.working, m.busy = time.Now(), working, (working-m.working)*busyShare > since
 	}
-	return m.busy || r.digesting.Load() > 0
+	return m.busy || r.digests.isBusy()
 }
 
 // rest pauses after work of some length if the node is busy. The pause ends early when that is over, or when urgent

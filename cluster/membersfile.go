@@ -155,7 +155,7 @@ func (n *Node) lastAppliedState() (view *fsm.View, err error) {
 	if err != nil {
 		return nil, err
 	}
-	defer r.digests.Wait()
+	defer r.digests.wait()
 	host.view = r.view.Load()
 	store, err := (&Survivor{dir: n.dir, log: log}).openSnapshots(r)
 	if err != nil {

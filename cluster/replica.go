@@ -38,7 +38,7 @@ type replica struct {
 	view        atomic.Pointer[fsm.View]
 	index       atomic.Uint64 // Raft's index of the last applied log entry
 	working     stopwatch     // of the time that entries take
-	digesting   atomic.Int32  // digests in progress
+	digests     digester
 	places      places
 	viewChanged signal // fires when view has changed
 	gapChanged  signal // fires when a gap has opened or closed
@@ -47,11 +47,7 @@ type replica struct {
 	stopping             atomic.Bool // the node stops, and needs no further snapshot
 	failed               atomic.Bool // a write failed, or the rules are unknown; nothing is applied any more
 
-	// pendingDigest delivers the digest of the last frozen state. Only Raft's goroutine
-	// uses it, and bases.
-	pendingDigest chan [32]byte
-	bases         snapshotBases
-	digests       sync.WaitGroup
+	bases snapshotBases // only Raft's goroutine uses them
 }
 
 // A replicaHost is the node around a replica. Its methods run on the goroutine on which
@@ -166,9 +162,8 @@ func (r *replica) decode(logs []*raft.Log) []decoded {
 func (r *replica) apply(l *raft.Log, d decoded) any {
 	// The digest may still be in progress. Waiting for it does not need the lock.
 	var digest *[32]byte
-	if r.pendingDigest != nil && r.machine.NeedsDigest(d.entry) {
-		value := <-r.pendingDigest
-		digest = &value
+	if r.machine.NeedsDigest(d.entry) {
+		digest = r.digests.await()
 	}
 	r.mu.Lock()
 	if digest != nil {
@@ -210,12 +205,8 @@ func (r *replica) apply(l *raft.Log, d decoded) any {
 // startDigest computes the digest of a frozen state beside Apply, and then checks its
 // ledger.
 func (r *replica) startDigest(frozen *fsm.View) {
-	owed := make(chan [32]byte, 1)
-	r.pendingDigest = owed
-	r.digesting.Add(1)
-	r.digests.Go(func() {
-		owed <- frozen.Digest()
-		r.digesting.Add(-1)
+	r.digests.start(frozen, func() {
+		r.viewChanged.fire() // a leader may hold a cut back until now
 		r.host.ledgerAudited(frozen.Conserved())
 	})
 }

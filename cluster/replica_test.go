@@ -43,7 +43,7 @@ func newTestReplica(t *testing.T, c *committee) *replica {
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(r.digests.Wait)
+	t.Cleanup(r.digests.wait)
 	return r
 }
 
@@ -239,7 +239,7 @@ func TestReplay(t *testing.T) {
 	}
 	size := r.journal.Size()
 	again.ApplyBatch(logs)
-	again.digests.Wait()
+	again.digests.wait()
 	if r.journal.Size() != size || again.view.Load().Digest() != r.view.Load().Digest() {
 		t.Errorf("journal of %d leaves, was %d", r.journal.Size(), size)
 	}

@@ -138,7 +138,7 @@ func (r *replica) install(x *restoredState) error {
 	err := r.connectJournal(x, view)
 	if err == nil {
 		r.machine, r.bases = x.machine, x.bases
-		r.pendingDigest = nil
+		r.digests.pending = nil
 		if frozen := r.bases.unstated; frozen != nil {
 			r.startDigest(frozen)
 		}

@@ -248,7 +248,7 @@ func (n *Node) shutdown(server *http.Server, cancel context.CancelFunc, wait *sy
 		n.port.Close()
 		n.calls.client.CloseIdleConnections()
 		wait.Wait()
-		n.replica.digests.Wait()
+		n.replica.digests.wait()
 		return errors.Join(n.savePolicyChain(), n.Close())
 	})
 }

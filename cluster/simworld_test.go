@@ -205,7 +205,7 @@ func (w *simWorld) start(i int) {
 		w.t.Fatalf("%s: node %d cannot start: %v", w.now(), i, err)
 	}
 	// After a recovery, New starts a goroutine that computes a digest and then reads the host.
-	node.replica.digests.Wait()
+	node.replica.digests.wait()
 	node.replica.host = &recordingHost{replicaHost: node, w: w, node: i}
 	if w.nodes[i].old {
 		node.clocks.rules, node.replica.host = 1, &oldHost{node.replica.host, node.replica}

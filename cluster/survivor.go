@@ -205,7 +205,7 @@ func (s *Survivor) replay(j *journal.Journal, g *genesis.Signed, progress func(d
 	if err != nil {
 		return nil, err
 	}
-	defer r.digests.Wait()
+	defer r.digests.wait()
 	store, err := s.openSnapshots(r)
 	if err != nil {
 		return nil, err

@@ -147,15 +147,12 @@ func (l *leadership) proposeTick(ctx context.Context, view *fsm.View) error {
 
 // cutEvery is the least time between two cuts. Each cut costs every node a signature that it syncs to disk. That is little
 // beside commands of muchWork units, and under such a load cosignatures take longer. So their cut comes after cutUnderLoad.
-// The cut that ends fsm's DigestLag after a frozen state stops Apply until its digest is ready, which takes a second or more for a million meters. So cuts
-// are then as far apart as finality within a second allows.
 // A committee counts as far if its round trip is at least farRoundTrip.
 const (
-	cutEvery        = 500 * time.Millisecond
-	cutUnderLoad    = 250 * time.Millisecond
-	cutBesideDigest = 800 * time.Millisecond
-	muchWork        = 256
-	farRoundTrip    = 150 * time.Millisecond
+	cutEvery     = 500 * time.Millisecond
+	cutUnderLoad = 250 * time.Millisecond
+	muchWork     = 256
+	farRoundTrip = 150 * time.Millisecond
 )
 
 // maxOpenCuts limits the cuts that are proposed and not applied.
@@ -221,18 +218,26 @@ func (l *leadership) isCut(view *fsm.View) bool {
 
 // untilCut reports whether a cut is needed, and how long it must wait.
 func (l *leadership) untilCut(view *fsm.View) (wait time.Duration, needed bool) {
-	if !l.cuts.needed(view) {
+	if !l.cuts.needed(view) || l.awaitsDigest(view) {
 		return 0, false
 	}
 	return l.cutInterval(view) - time.Since(l.cuts.last), true
 }
 
+// awaitsDigest reports whether the next cut would state a digest that is not ready. That cut would stop Apply, and with
+// it all responses. While it is held back, only finality waits.
+func (l *leadership) awaitsDigest(view *fsm.View) bool {
+	due, owed := view.DigestDue()
+	next := view.Cut().Number + uint64(len(l.cuts.open)) + 1
+	return owed && next >= due && l.replica.digests.isBusy()
+}
+
 // cutInterval returns the least time since the last cut.
 func (l *leadership) cutInterval(view *fsm.View) time.Duration {
-	interval := cutEvery
-	if l.replica.digesting.Load() > 0 {
-		return cutBesideDigest
+	if l.replica.digests.isBusy() {
+		return l.replica.digests.cutInterval(view.DigestLag())
 	}
+	interval := cutEvery
 	// An early cut is of use only if the cosignatures keep pace.
 	applied := view.Cut().Number
 	keepPace := l.collector.signaturesOf(applied) != nil || l.collector.signaturesOf(applied-1) != nil

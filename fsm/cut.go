@@ -16,6 +16,14 @@ const (
 // the present state, so it can change while a digest is owed.
 func (v *View) DigestLag() uint64 { return v.state.digestLag() }
 
+// DigestDue returns the number of the cut whose receipt will have the digest of the frozen state, at the present lag. It
+// returns false if no digest is owed.
+func (v *View) DigestDue() (cut uint64, owed bool) { return v.state.digestDue() }
+
+func (s *state) digestDue() (cut uint64, owed bool) {
+	return s.digestAt.cut + s.digestLag(), s.digestAt.cut != 0
+}
+
 func (s *state) digestLag() uint64 {
 	if s.rules.number < rules4 {
 		return minDigestLag
@@ -30,7 +38,8 @@ func (s *state) rows() int {
 
 // owesDigest reports whether the receipt of a cut has the digest. Call it before the cut's entry changes the state.
 func (s *state) owesDigest(cut uint64) bool {
-	return s.digestAt.cut != 0 && cut >= s.digestAt.cut+s.digestLag()
+	due, owed := s.digestDue()
+	return owed && cut >= due
 }
 
 // frozenGrowth is the number of leaves after which another state is frozen within an
