@@ -90,6 +90,7 @@ func BenchCommand() *cli.Command {
 			&cli.IntFlag{Name: "failovers", Usage: "kill the leader this number of times, and measure only when writes continue"},
 			&cli.BoolFlag{Name: "life", Usage: "measure routine jobs, and the cost of a reading at the real pace; --leaves is what readings add in a month (default: 60000)"},
 			&cli.BoolFlag{Name: "fleet", Usage: "measure meters that report through gateways, at once and then at the real pace; --clients is the number of gateways, and --settle-every is 1m by default"},
+			&cli.BoolFlag{Name: "daily", Usage: "with --fleet: begin with three daily settlements and a day of readings for each meter, and with three days in the agents' logs"},
 			&cli.DurationFlag{Name: "rtt", Usage: "round trip between each two nodes, such as 250ms"},
 			&cli.StringFlag{Name: "bandwidth", Usage: "with --rtt: `RATE` of each link in each direction, such as 10Mbit or 512kbit (default: no limit)"},
 			&cli.StringFlag{Name: "program", Usage: "`FILE` of the release that runs the nodes, and with --life or --fleet the agents and jobs (default: this one)"},
@@ -110,6 +111,9 @@ func checkBench(c *cli.Context) error {
 		if c.Bool("fleet") && c.IsSet(flag) {
 			return shell.Usage("--%s cannot be combined with --fleet", flag)
 		}
+	}
+	if c.Bool("daily") && (!c.Bool("fleet") || c.IsSet("program")) {
+		return shell.Usage("--daily requires --fleet, and cannot be combined with --program")
 	}
 	if len(c.StringSlice("target")) == 0 {
 		if _, err := exec.LookPath(c.String("program")); err != nil && c.IsSet("program") {
@@ -155,7 +159,7 @@ func runBench(c *cli.Context) error {
 		Dir: c.String("dir"), Nodes: c.Int("nodes"), Batch: c.Int("batch"), PerSignature: c.Int("per-signature"), Clients: c.Int("clients"),
 		Meters: c.Int("meters"), For: c.Duration("for"), Profiles: c.String("profiles"), SettleEvery: c.Duration("settle-every"),
 		Pending: c.Int("pending"), Leaves: c.Int("leaves"), Hold: c.Bool("hold"), Failovers: c.Int("failovers"), Agreements: c.Bool("agreements"),
-		Life: c.Bool("life"), Fleet: c.Bool("fleet"), Link: link, Program: c.String("program"), Version: format.Build(), Progress: benchProgress(c),
+		Life: c.Bool("life"), Fleet: c.Bool("fleet"), Daily: c.Bool("daily"), Link: link, Program: c.String("program"), Version: format.Build(), Progress: benchProgress(c),
 	}
 	if c.IsSet("rtt") && !c.IsSet("for") {
 		config.For = bench.DefaultBlock

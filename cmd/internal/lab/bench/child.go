@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"os/exec"
 	"path/filepath"
 	"strconv"
@@ -21,7 +20,7 @@ const checksPerSecond = 10_000_000
 // server is the process of one node, or of an agent.
 type server struct {
 	name, dir, ops string
-	flags          []string // further flags of serve
+	flags          []string // further flags of serve, or all arguments of an agent
 
 	process *child.Process
 	killed  *atomic.Bool // this process was ended on purpose
@@ -49,27 +48,6 @@ func (s *cluster) startNode(ctx context.Context, c Config, n *server, fail conte
 		args = append(args, "--rate-limit", "off")
 	}
 	return n.start(ctx, fail, program(c, append(args, n.flags...)...))
-}
-
-// startAgents runs an agent for each oracle as a process of the program.
-func (s *cluster) startAgents(ctx context.Context, c Config, fail context.CancelCauseFunc) (agents []*server, err error) {
-	policy := filepath.Join(c.Dir, "policy.json")
-	if err := os.WriteFile(policy, []byte(`{"rules": [{"market": "energy", "meter": "*"}]}`), 0o600); err != nil {
-		return nil, err
-	}
-	for i, key := range s.Oracles {
-		agent := &server{name: fmt.Sprint("agent-", i+1)}
-		agent.dir = filepath.Join(c.Dir, agent.name)
-		flags, err := s.keyFile(agent.dir, key)
-		if err == nil {
-			err = agent.start(ctx, fail, program(c, append([]string{"oracle", "agent", "--policy", policy}, flags...)...))
-		}
-		if err != nil {
-			return nil, errors.Join(err, stopAll(agents))
-		}
-		agents = append(agents, agent)
-	}
-	return agents, nil
 }
 
 // program returns a call of the program under measurement.

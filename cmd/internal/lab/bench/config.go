@@ -74,6 +74,9 @@ type Config struct {
 	// Fleet replaces the phases by the measurements of [FleetRun]. Clients is then the number of gateways, SettleEvery
 	// the market's batch interval, and For the time for which the last part outlasts it.
 	Fleet bool
+	// Daily gives the fleet the past that production keeps, in the state and in the agents' logs. SettleEvery is then the
+	// time from the start of the nodes to the next daily settlements.
+	Daily bool
 
 	// Link, if set, is the shape of the link between each two nodes. Unless Failovers is set, the measurements of
 	// [Distance] replace the phases, and For is the time of each block of writes.
@@ -146,6 +149,8 @@ func (c *Config) Validate() error {
 		return fmt.Errorf("%d failovers: must be at most %d", c.Failovers, MaxFailovers)
 	case c.Life && (target || c.Hold || c.Pending+c.Failovers > 0 || c.SettleEvery > 0):
 		return errors.New("the life of a committee has its own clusters and markets: it takes no target, pending readings, holding, failovers or time to settle")
+	case c.Daily && (!c.Fleet || c.SettleEvery >= realInterval):
+		return fmt.Errorf("daily settlements require a fleet, and less than %v until they are due", realInterval)
 	case c.Hold && c.Leaves == 0:
 		return errors.New("holding settlements requires a number of leaves for the journal")
 	case c.SettleEvery != 0 && (c.SettleEvery < time.Second || c.SettleEvery > MaxFor):

@@ -19,13 +19,14 @@ const (
 
 // FleetPace has the figures of some time in which each meter reports every half hour.
 type FleetPace struct {
-	Rate               // from the moment when a gateway has a reading to its acceptance
-	FinalP99Ms float64 `json:"final_p99_ms"`
-	Settled    int     `json:"settled"`
-	Snapshots  int     `json:"snapshots"` // of the leader
+	Rate                 // from the moment when a gateway has a reading to its acceptance
+	FinalP99Ms float64   `json:"final_p99_ms"`
+	Settled    int       `json:"settled"`
+	Snapshots  int       `json:"snapshots"` // of the leader
+	AtNodes    NodeTimes `json:"at_nodes"`
 }
 
-// reportAtPace lets the meters report in turn, and measures the two times of [FleetRun].
+// reportAtPace lets the meters report in turn, and measures the three times of [FleetRun].
 func (r *fleetRun) reportAtPace(ctx context.Context) error {
 	paced, stop := context.WithCancel(ctx)
 	var reporting sync.WaitGroup
@@ -38,29 +39,36 @@ func (r *fleetRun) reportAtPace(ctx context.Context) error {
 			}
 		})
 	}
-	err := r.profiled(ctx, "settling", func(ctx context.Context) error {
-		return r.measurePace(ctx, &r.out.Settling, func(c stageCounts, _ time.Duration) (bool, string) {
-			return c.firstSettled >= r.config.Meters, fmt.Sprintf("%d of %d readings settled", c.firstSettled, r.config.Meters)
-		})
-	})
-	if err != nil {
+	if err := r.measurePace(ctx, "waiting", &r.out.Waiting, untilSettled(1)); err != nil {
+		return err
+	}
+	if err := r.measurePace(ctx, "settling", &r.out.Settling, untilSettled(r.config.Meters)); err != nil {
 		return err
 	}
 	whole := r.config.SettleEvery + r.config.For
-	return r.profiled(ctx, "steady", func(ctx context.Context) error {
-		return r.measurePace(ctx, &r.out.Steady, func(_ stageCounts, elapsed time.Duration) (bool, string) {
-			return elapsed >= whole, fmt.Sprintf("%v of %v at the real pace", elapsed.Round(time.Second), whole)
-		})
+	return r.measurePace(ctx, "steady", &r.out.Steady, func(_ stageCounts, elapsed time.Duration) (bool, string) {
+		return elapsed >= whole, fmt.Sprintf("%v of %v at the real pace", elapsed.Round(time.Second), whole)
 	})
 }
 
-// keepPace gives a gateway the second readings of its meters, evenly spread over half an hour, until ctx ends.
+// A paceStep reports whether a part of the run is over, or else its progress.
+type paceStep func(counts stageCounts, elapsed time.Duration) (done bool, progress string)
+
+// untilSettled is over when so many of the readings that all meters reported at once are settled.
+func untilSettled(readings int) paceStep {
+	return func(c stageCounts, _ time.Duration) (bool, string) {
+		return c.firstSettled >= readings, fmt.Sprintf("%d of %d readings settled", c.firstSettled, readings)
+	}
+}
+
+// keepPace gives a gateway the later readings of its meters, evenly spread over each half hour, until ctx ends.
 func (r *fleetRun) keepPace(ctx context.Context, g *gateway, delay time.Duration) error {
 	next, rounds := time.Now().Add(delay), int(realInterval/gatherFor)
-	for round := 0; round < rounds && wait.Sleep(ctx, time.Until(next)) == nil; round++ {
-		meters := g.meters[round*len(g.meters)/rounds : (round+1)*len(g.meters)/rounds]
+	for round := 0; wait.Sleep(ctx, time.Until(next)) == nil; round++ {
+		part := round % rounds
+		meters := g.meters[part*len(g.meters)/rounds : (part+1)*len(g.meters)/rounds]
 		r.seen.expect(meters, next)
-		if err := g.report(meters, 2); err != nil {
+		if err := g.report(meters, r.timeOf(r.first+1+round/rounds)); err != nil {
 			return err
 		}
 		next = next.Add(gatherFor)
@@ -69,7 +77,23 @@ func (r *fleetRun) keepPace(ctx context.Context, g *gateway, delay time.Duration
 }
 
 // measurePace measures the readings that the gateways get until a step is done.
-func (r *fleetRun) measurePace(ctx context.Context, out *FleetPace, step func(stageCounts, time.Duration) (bool, string)) error {
+func (r *fleetRun) measurePace(ctx context.Context, name string, out *FleetPace, step paceStep) error {
+	return r.profiled(ctx, name, func(ctx context.Context) error {
+		before, err := r.scrapeAll(ctx)
+		if err != nil {
+			return err
+		}
+		if err := r.timeReadings(ctx, out, step); err != nil {
+			return err
+		}
+		after, err := r.scrapeAll(ctx)
+		out.AtNodes = nodeTimesBetween(before, after)
+		return err
+	})
+}
+
+// timeReadings is the part of measurePace that the gateways see.
+func (r *fleetRun) timeReadings(ctx context.Context, out *FleetPace, step paceStep) error {
 	side, stop := context.WithCancel(ctx)
 	published, before, began := &finality{}, r.seen.now(), time.Now()
 	var watching sync.WaitGroup
@@ -118,4 +142,5 @@ func (p FleetPace) writeText(say func(format string, args ...any), title string)
 		return
 	}
 	say("  answered within %.0f ms (p50), %.0f ms (p99); final within %.0f ms (p99)", p.P50Ms, p.P99Ms, p.FinalP99Ms)
+	p.AtNodes.writeText(say)
 }

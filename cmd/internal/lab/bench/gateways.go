@@ -17,38 +17,64 @@ import (
 // storedTogether is the most measurements that a gateway writes in one transaction.
 const storedTogether = 1024
 
+// A timetable numbers the half hours of a fleet. In each of them, all registers rise by the same amount.
+type timetable struct {
+	since time.Time // when all registers were zero
+}
+
+func (t timetable) timeOf(number int) time.Time {
+	return t.since.Add(time.Duration(number) * realInterval)
+}
+
+func (t timetable) registerAt(at time.Time) uint64 {
+	return uint64(at.Sub(t.since)/realInterval) * delta
+}
+
+// measurements returns the readings of some meters at a time.
+func (t timetable) measurements(meters []string, at time.Time) []outbox.Measurement {
+	list := make([]outbox.Measurement, len(meters))
+	for i, meter := range meters {
+		list[i] = outbox.Measurement{Market: settleMarket, Meter: meter, Register: t.registerAt(at), MeasuredAt: at, ClockSync: "ntp", MeterStatus: "ok"}
+	}
+	return list
+}
+
 // A gateway is a provider that sends the readings of its meters through an outbox, as "energy gateway" does.
 type gateway struct {
+	timetable
 	parties trial.Parties
 	meters  []string
-	since   time.Time // when all registers were zero
 	client  *client.Client
 	outbox  *outbox.Outbox
 }
 
-// newGateway registers a provider with so many meters, and opens its outbox. The meters have a start, so their first
-// readings count.
-func (j jobs) newGateway(ctx context.Context, meters int, seen *stages) (g *gateway, err error) {
-	g = &gateway{since: time.Now().Add(-2 * realInterval)}
-	if g.parties, err = j.RegisterParties(ctx, j.watchers[0], "bench"); err != nil {
+// newGateway registers a provider with so many meters. The meters have a start, so their first readings count.
+func (s *cluster) newGateway(ctx context.Context, to trial.Submitter, t timetable, meters int) (g *gateway, err error) {
+	g = &gateway{timetable: t}
+	if g.parties, err = s.RegisterParties(ctx, to, "bench"); err != nil {
 		return nil, err
 	}
 	for i := range meters {
 		g.meters = append(g.meters, fmt.Sprintf("b%s-%07d", g.parties.Suffix, i))
 	}
 	for part := range slices.Chunk(g.meters, fsm.MaxMetersPerCommand) {
-		if err := j.SubmitAsAdmins(ctx, j.watchers[0], g.registration(part)); err != nil {
+		if err := s.SubmitAsAdmins(ctx, to, g.registration(part)); err != nil {
 			return nil, fmt.Errorf("registering meters: %w", err)
 		}
 	}
+	return g, nil
+}
+
+// open opens the gateway's outbox.
+func (g *gateway) open(j jobs, seen *stages) (err error) {
 	if g.client, err = j.Client(g.parties.Key, j.URLs...); err != nil {
-		return nil, err
+		return err
 	}
 	g.outbox, err = outbox.Open(outbox.Config{
-		Path: filepath.Join(j.config.Dir, g.parties.Provider+".outbox"), Capacity: uint64(2 * meters), OnChange: seen.add,
+		Path: filepath.Join(j.config.Dir, g.parties.Provider+".outbox"), Capacity: uint64(4 * len(g.meters)), OnChange: seen.add,
 		Cluster: g.client, Provider: g.parties.Provider, Signer: command.Signer{Key: g.parties.Key, Cluster: j.Genesis.Cluster},
 	})
-	return g, err
+	return err
 }
 
 // registration returns the command that registers some of the meters.
@@ -71,17 +97,10 @@ func (g *gateway) run(ctx context.Context) error {
 	return g.outbox.Run(ctx)
 }
 
-// report stores the first or second reading of some meters.
-func (g *gateway) report(meters []string, number int) error {
+// report stores the readings of some meters at a time.
+func (g *gateway) report(meters []string, at time.Time) error {
 	for part := range slices.Chunk(meters, storedTogether) {
-		list := make([]outbox.Measurement, len(part))
-		for i, meter := range part {
-			list[i] = outbox.Measurement{
-				Market: settleMarket, Meter: meter, Register: uint64(number) * delta, MeasuredAt: g.since.Add(time.Duration(number) * realInterval),
-				ClockSync: "ntp", MeterStatus: "ok",
-			}
-		}
-		if err := g.outbox.Store(list...); err != nil {
+		if err := g.outbox.Store(g.measurements(part, at)...); err != nil {
 			return err
 		}
 	}

@@ -11,10 +11,12 @@ import (
 
 // stages follows what all gateways learn about their readings.
 type stages struct {
+	first uint64 // register of the readings that all meters report at once
+
 	mu       sync.Mutex
 	counts   stageCounts
-	reported map[string]time.Time // second readings that are not accepted yet, by meter
-	answered []answered           // the other second readings
+	reported map[string]time.Time // later readings that are not accepted yet, by meter
+	answered []answered           // the other later readings
 }
 
 type stageCounts struct {
@@ -30,8 +32,8 @@ type answered struct {
 	reported time.Time
 }
 
-func newStages() *stages {
-	return &stages{counts: stageCounts{failed: map[string]int{}}, reported: map[string]time.Time{}}
+func newStages(first uint64) *stages {
+	return &stages{first: first, counts: stageCounts{failed: map[string]int{}}, reported: map[string]time.Time{}}
 }
 
 // add counts a change of a reading's stage. A stage comes again when it is final.
@@ -49,7 +51,7 @@ func (s *stages) add(change outbox.Status) {
 			s.answered = append(s.answered, answered{sample{time.Now(), change.Leaf}, at})
 		}
 	case stage == outbox.Settled:
-		if s.counts.settled++; change.Register == delta {
+		if s.counts.settled++; change.Register == s.first {
 			s.counts.firstSettled++
 		}
 	default:
@@ -66,7 +68,7 @@ func (s *stages) now() stageCounts {
 	return counts
 }
 
-// expect starts the clock for the second readings of some meters.
+// expect starts the clock for the later readings of some meters.
 func (s *stages) expect(meters []string, due time.Time) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
