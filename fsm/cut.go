@@ -8,8 +8,8 @@ import (
 // Apply. From rules 4 on it grows by a cut for each rowsPerCut rows.
 const (
 	minDigestLag = 4
-	maxDigestLag = 64
-	rowsPerCut   = 1 << 19
+	maxDigestLag = 256
+	rowsPerCut   = 1 << 15
 )
 
 // DigestLag returns the number of cuts between a frozen state and the receipt with its digest. It follows the size of

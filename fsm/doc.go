@@ -376,7 +376,7 @@
 // Apply. This happens just before the first cut of an epoch and before the first cut
 // beyond each multiple of 2^18 leaves, unless the digest of an earlier state is still
 // owed. The receipt of the fourth cut after it contains the digest. From rules 4 on, that lag is a
-// cut longer for each 2^19 rows of the large tables, and at most 64 cuts ([View.DigestLag]). It follows the state just
+// cut longer for each 2^15 rows of the large tables, and at most 256 cuts ([View.DigestLag]). It follows the state just
 // before each cut, so the digest is due immediately if the state shrinks.
 //
 // # Secrecy of receipts
