@@ -71,10 +71,28 @@ func (s *snapshotFiles) writeImage(id string, base snapshot.Base, stopping *atom
 		return err
 	}
 	sum := crc32.New(castagnoli)
-	if err = base.View.WriteSnapshot(yieldingWriter{io.MultiWriter(f, sum), stopping}, base.Digest); err == nil {
+	if err = base.View.WriteSnapshot(yieldingWriter{io.MultiWriter(&syncingFile{file: f}, sum), stopping}, base.Digest); err == nil {
 		_, err = f.Write(sum.Sum(nil))
 	}
 	return errors.Join(err, durable.Close(f), durable.SyncDir(filepath.Dir(path)))
+}
+
+// syncEvery is the number of bytes of an image between two syncs.
+const syncEvery = 8 << 20
+
+// A syncingFile syncs while it is written. One sync of a whole large image would keep those of the Raft log waiting.
+type syncingFile struct {
+	file     *os.File
+	unsynced int
+}
+
+func (f *syncingFile) Write(b []byte) (int, error) {
+	n, err := f.file.Write(b)
+	if f.unsynced += n; err != nil || f.unsynced < syncEvery {
+		return n, err
+	}
+	f.unsynced = 0
+	return n, f.file.Sync()
 }
 
 // openImage opens the image in the directory of a snapshot, and returns its length. A damaged one must not reach a follower, which
