@@ -39,6 +39,7 @@
 //	pacing.go                                the leader's rests while a follower catches up
 //	handover.go                              the choice of the next leader
 //	tick.go clock.go                         ticks, cuts, the time of the committee
+//	duepace.go                               fewer entries while many items are due
 //	clockdoubt.go                            the wait for clocks that jump ahead
 //	replica.go record.go applied.go          Apply, the journal, and the announcement
 //	digester.go                              digests of frozen states, beside Apply
@@ -179,6 +180,9 @@
 // it (the rules are in package cosign). The leader collects the cosignatures, publishes the
 // checkpoint when k nodes agree, and pushes it to all nodes. So a command is final after two
 // round trips between the nodes, and after three at a follower.
+//
+// Some cuts state the digest of an earlier state, and Apply cannot pass them without it. The leader
+// holds such a cut back until its own digest is ready. A slow digest then delays finality, but no response.
 //
 // The leader goes on collecting for a final cut, up to 10 s and beside later cuts. The header of the
 // next tick carries the cosignatures that complete a pending change of the committee, or else the

@@ -48,10 +48,11 @@ type leadership struct {
 	queue       *queue
 	linger      *linger.Schedule
 	ticks       chan *tick
-	tickNow     chan struct{}   // holds the request for a tick at once
-	window      *flight.Window  // of the proposed entries that are not applied yet
-	cuts        cutSchedule     // only propose uses it
-	pacer       pacer           // only propose uses it
+	tickNow     chan struct{}  // holds the request for a tick at once
+	window      *flight.Window // of the proposed entries that are not applied yet
+	cuts        cutSchedule    // only propose uses it
+	pacer       pacer          // only propose uses it
+	duePace     duePace
 	raftStopped <-chan struct{} // closed once this run of Raft has stopped
 
 	ctx       context.Context // ends with this leadership
@@ -105,9 +106,11 @@ func (l *leadership) propose(ctx context.Context) {
 // proposeNext waits for commands, a tick or a cut, and proposes them. A cut in an entry of its own may exceed the window.
 func (l *leadership) proposeNext(ctx context.Context) {
 	applied := l.replica.viewChanged.next()
+	view := l.replica.view.Load()
+	paced := l.untilPaced(view)
 	var cutDue <-chan time.Time
-	if wait, needed := l.untilCut(l.replica.view.Load()); needed {
-		cutDue = time.After(wait)
+	if wait, needed := l.untilCut(view); needed {
+		cutDue = time.After(max(wait, paced))
 	}
 	wake := l.queue.wake
 	var relief <-chan struct{}
@@ -118,7 +121,7 @@ func (l *leadership) proposeNext(ctx context.Context) {
 	} else if wait := l.untilRested(); wait > 0 {
 		lookAgain, wake = time.After(wait), nil
 	} else if l.queue.len() > 0 {
-		if wait := l.untilCollected(); wait > 0 {
+		if wait := max(l.untilCollected(), paced); wait > 0 {
 			lookAgain = time.After(wait)
 		} else {
 			collected = time.After(0)
@@ -181,6 +184,7 @@ func (l *leadership) proposeEntry(e *fsm.Entry, items []queuedCommand, t *tick) 
 		e.Cosigned = l.collector.forHeader(view)
 	}
 	l.cuts.record(e)
+	l.duePace.record(e)
 	data := e.Append(logPrefix(l.term))
 	l.replica.ownEntries.put(l.term, data[termLen:], e)
 	l.proposed.Store(e.Number)

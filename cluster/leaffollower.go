@@ -15,6 +15,8 @@ const (
 	busyShare = 20
 	// busyOver is the least time over which that part is measured. Under load, entries come in bursts.
 	busyOver = time.Second
+	// restLook is the time between two looks at whether a pause can end.
+	restLook = 250 * time.Millisecond
 	// leafStretch is how many bytes of leaves a leafFollower reads without a pause.
 	leafStretch = 1 << 20
 )
@@ -47,16 +49,17 @@ func (m *loadMeter) isBusy(r *replica) bool {
 // rest pauses after work of some length if the node is busy. The pause ends early when that is over, or when urgent
 // returns true.
 func (r *leafFollower) rest(ctx context.Context, work time.Duration) bool {
-	const look = 250 * time.Millisecond
-	for left := work * (r.share - 1); ; left -= look {
-		if !r.load.isBusy(r.replica) || left <= 0 || (r.urgent != nil && r.urgent()) {
+	for left := work * (r.share - 1); ; left -= restLook {
+		if !r.load.isBusy(r.replica) || left <= 0 || r.isUrgent() {
 			return ctx.Err() == nil
 		}
-		if !pause(ctx, min(left, look)) {
+		if !pause(ctx, min(left, restLook)) {
 			return false
 		}
 	}
 }
+
+func (r *leafFollower) isUrgent() bool { return r.urgent != nil && r.urgent() }
 
 // readTo passes the next leaves up to a size to a function. It returns the function's error as it is,
 // and an error of the journal as an *unreadableError.

@@ -38,6 +38,7 @@ type replica struct {
 	view        atomic.Pointer[fsm.View]
 	index       atomic.Uint64 // Raft's index of the last applied log entry
 	working     stopwatch     // of the time that entries take
+	applied     atomic.Int64  // time that the state machine took for the last entry
 	digests     digester
 	places      places
 	viewChanged signal // fires when view has changed
@@ -172,6 +173,7 @@ func (r *replica) apply(l *raft.Log, d decoded) any {
 	began := time.Now()
 	result := r.machine.Apply(d.raw, d.entry)
 	duration := time.Since(began)
+	r.applied.Store(int64(duration))
 	view := r.machine.View()
 	err := r.writeJournal(result, view)
 	r.mu.Unlock()
@@ -201,6 +203,9 @@ func (r *replica) apply(l *raft.Log, d decoded) any {
 	}
 	return result
 }
+
+// lastApply returns the time that the state machine took for the last entry.
+func (r *replica) lastApply() time.Duration { return time.Duration(r.applied.Load()) }
 
 // startDigest computes the digest of a frozen state beside Apply, and then checks its
 // ledger.

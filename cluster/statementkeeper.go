@@ -152,12 +152,26 @@ func (k *statementKeeper) follow(ctx context.Context, view *fsm.View) error {
 	}
 	facts, end := statements.FactsOf(view.Genesis()), statements.Position{Leaves: view.TreeSize(), Entry: view.Number()}
 	for at.Entry < end.Entry {
+		if !k.awaitDueItems(ctx) {
+			return ctx.Err()
+		}
 		if at, err = k.write(ctx, facts, end); err != nil {
 			return err
 		}
 		k.moved.fire()
 	}
 	return nil
+}
+
+// awaitDueItems waits while items are overdue, unless somebody waits for the index. The end of a write cannot rest, and would
+// take seconds from a node whose responses are slow already.
+func (k *statementKeeper) awaitDueItems(ctx context.Context) bool {
+	for k.replica.view.Load().DueNow() && !k.isUrgent() {
+		if !pause(ctx, restLook) {
+			return false
+		}
+	}
+	return true
 }
 
 // errWriteIsFull ends a batch early.

@@ -93,11 +93,15 @@ func (n *Node) Tick() {
 
 // untilTick returns how long the next tick can wait. The last one was made at that time, after so many commands.
 func (l *leadership) untilTick(view *fsm.View, last time.Time, commands uint64) time.Duration {
-	if last.IsZero() || view.DueNow() {
+	if last.IsZero() {
 		return 0
 	}
 	since := time.Since(last)
 	wait := l.idleTick - since
+	if view.DueNow() {
+		_, paced := l.duePace.waits(l.replica.lastApply())
+		return min(wait, paced)
+	}
 	if view.RaiseDue() && view.Commands() > commands {
 		wait = min(wait, cutEvery-since)
 	}
