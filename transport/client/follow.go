@@ -14,6 +14,8 @@ import (
 	"strings"
 	"time"
 
+	json2 "github.com/go-json-experiment/json"
+
 	"github.com/tallyvault/tallyvault/internal/transfer"
 	"github.com/tallyvault/tallyvault/transport/api"
 )
@@ -178,7 +180,7 @@ func (s *follower) query() string {
 // meaning. So it never counts as a checkpoint, and keeps only kind, leaf and receipt if the rest does not fit.
 func parseEvent(data []byte) (Event, error) {
 	var e Event
-	err := json.Unmarshal(data, &e)
+	err := json2.Unmarshal(data, &e) // faster, and a gateway gets an event for each settlement
 	if err == nil && e.Checkpoint == nil || isKnownEvent(e.Kind) {
 		return e, err
 	}
