@@ -25,7 +25,8 @@ stopped and the directory remains.
    tallyvault bench --dir /var/tmp/bench --batch 1 --clients 256 --json
 
 By default each reading is settled separately, which is the most work. With --settle-every,
-one settlement covers a meter's readings of that time, as in the profile production.
+one settlement covers a meter's readings of that time, as in the profile production. A busy
+node defers its statement index and its audit, so a second rate includes the wait for them.
 
 --pending measures the memory for a number of open readings. --leaves measures the effect
 of a long journal, and with --hold also that of a large state.
@@ -38,9 +39,15 @@ takes about eight minutes, and nothing else should write to the disk meanwhile:
 
 --fleet measures a large fleet with the market and the rate limits of production. All meters
 report at once through gateways, and then each every half hour, while the readings are
-settled. A million meters need 20 GB of memory and 20 minutes:
+settled. A million meters need 20 GB of memory and half an hour:
 
-   tallyvault bench --dir /var/tmp/bench --fleet --meters 1000000 --settle-every 5m
+   tallyvault bench --dir /var/tmp/bench --fleet --meters 1000000 --settle-every 8m
+
+--daily first makes the state and the agents' logs that production has after three days, which
+takes 200 kB of disk for each meter. The next daily settlements are due --settle-every (5m)
+after that, and all meters must have reported by then:
+
+   tallyvault bench --dir /var/tmp/bench --fleet --daily --meters 100000 --settle-every 8m
 
 --failovers measures instead how long writes stop when the leader is killed:
 

@@ -16,7 +16,8 @@
 // clock stops when all readings are closed, so that a backlog counts as time. Clients
 // wait while too many readings are open. A reading counts when it is closed, not when its
 // outcome is answered. The summary has the processor time for each settled reading: of
-// each node, and of this process, which also runs the agents.
+// each node, and of this process, which also runs the agents. A busy node defers its statement
+// index and its audit, so the summary has these figures a second time, with the wait for both.
 //
 // Readings are signed in advance for one window at a time. While the next window is
 // signed, the clock stands. The time of every window includes waiting for all nodes.
@@ -72,14 +73,20 @@
 // # Fleet
 //
 // Fleet replaces the phases. Its cluster has the market and the rate limits of production, and the newest rules. The agents
-// are processes. The gateways are outboxes in this process, each of another provider, and a reading is settled when its
-// gateway says so. An epoch is as long as the batch interval, so that each part has the digest and the snapshot of a state.
+// are processes with decision logs. The gateways are outboxes in this process, each of another provider, and a reading is
+// settled when its gateway says so. An epoch is as long as the batch interval, so that the run has digests and snapshots.
 //
 //   - All meters report at once. The agents start only when the market is full, so the gateways must send again.
-//   - The meters report in turn, each every half hour, while those first readings are settled as fast as they were credited.
-//   - They go on for one more batch interval, in which readings are settled at their own pace.
+//   - The meters report in turn, each every half hour, until the first of those readings is settled.
+//   - They go on while those readings are settled, which are due as fast as they were credited.
+//   - They go on for one more epoch.
 //
-// Then status, the first page and a restart are timed.
+// The last three parts each have the response times at the gateways and at the nodes, and the wait for digests. Then the
+// rest of the statement index, status, the first page, and the restarts of a node and of an agent are timed.
+//
+// Daily makes a past first, with a clock that jumps. It leaves each meter three settlements in their dispute window and 47
+// credited readings, and each agent a log of three days. The reading that all meters report at once completes the day.
+// SettleEvery after the start, all days are due together, and so is the release of the oldest settlements.
 //
 // # Protection against false figures
 //
