@@ -44,7 +44,7 @@ var internalLimits = []internalGroup{
 		cmd/internal/base/narrow/... meterfilter.maxBytes journal.maxPlainRead signing.longestSigning signing.maxGroupBytes transfer.longestQueue transfer.maxWindow`},
 	{"internal flow control and bookkeeping, which refuse no work of a user", `
 		client.longestInbox client.longestPublicFetch cluster.commandCallsPerSecond cluster.maxCosignatureCalls
-		cluster.maxKeptEntries cluster.maxOpenCuts cluster.maxOtherCalls cluster.maxPushes cluster.maxRangeBytes cluster.maxStatusStreamBytes
+		cluster.maxKeptEntries cluster.longestDueRest cluster.maxOpenCuts cluster.maxOtherCalls cluster.maxPushes cluster.maxRangeBytes cluster.maxStatusStreamBytes
 		cluster.maxSubmit cluster.maxSubmitBytes cluster.otherCallsPerSecond flight.MaxTravelling flight.maxTravellingBytes fsm.MaxDueItems
 		fsm.MaxEntryBytes fsm.MaxEntryCommands fsm.MaxEntryWork fsm.maxTreasuryItems gateway.maxHeld outbox.maxCommands
 		outbox.maxNumbered peer.maxSharedCalls peer.maxSharedPerMember readahead.maxRunning
