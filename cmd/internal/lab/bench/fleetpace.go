@@ -39,10 +39,10 @@ func (r *fleetRun) reportAtPace(ctx context.Context) error {
 			}
 		})
 	}
-	if err := r.measurePace(ctx, "waiting", &r.out.Waiting, untilSettled(1)); err != nil {
+	if err := r.measurePace(ctx, "waiting", &r.out.Waiting, r.untilSettled(1)); err != nil {
 		return err
 	}
-	if err := r.measurePace(ctx, "settling", &r.out.Settling, untilSettled(r.config.Meters)); err != nil {
+	if err := r.measurePace(ctx, "settling", &r.out.Settling, r.untilSettled(r.config.Meters)); err != nil {
 		return err
 	}
 	whole := r.config.SettleEvery + r.config.For
@@ -55,9 +55,9 @@ func (r *fleetRun) reportAtPace(ctx context.Context) error {
 type paceStep func(counts stageCounts, elapsed time.Duration) (done bool, progress string)
 
 // untilSettled is over when so many of the readings that all meters reported at once are settled.
-func untilSettled(readings int) paceStep {
+func (r *fleetRun) untilSettled(readings int) paceStep {
 	return func(c stageCounts, _ time.Duration) (bool, string) {
-		return c.firstSettled >= readings, fmt.Sprintf("%d of %d readings settled", c.firstSettled, readings)
+		return c.firstSettled >= readings, fmt.Sprintf("%d of %d readings settled", c.firstSettled, r.config.Meters)
 	}
 }
 
