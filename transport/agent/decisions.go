@@ -55,6 +55,8 @@ type Decisions struct {
 	file  *os.File // nil before the replay, and after a failed rotation
 	size  int64
 	owner logHead
+	// replaying is set while a replay reads the files of a log that is open for writing. They keep their names meanwhile.
+	replaying bool
 }
 
 // logHead is the first line of each file, without the release that wrote it.
@@ -143,15 +145,23 @@ func (d *Decisions) claim(cluster, oracle string) error {
 	return nil
 }
 
-// replay yields the decisions of a claimed log, oldest first, and then opens it for writing. Nothing is
-// appended or rotated meanwhile.
+// replay yields the decisions of a claimed log, oldest first. The first replay then opens the log for writing. During a
+// later one, other markets go on appending.
 func (d *Decisions) replay(yield func(Decision) error) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if err := d.read(yield); err != nil || d.file != nil {
-		return err
+	if d.file == nil {
+		if err := d.read(yield); err != nil {
+			return err
+		}
+		return d.open()
 	}
-	return d.open()
+	d.replaying = true
+	d.mu.Unlock()
+	err := ReadDecisions(d.path, yield)
+	d.mu.Lock()
+	d.replaying = false
+	return err
 }
 
 // open opens the newest file, and writes the head if the file is empty.
@@ -198,7 +208,7 @@ func (d *Decisions) append(decided []Decision) error {
 			return err
 		}
 	}
-	if d.size+int64(lines.Len()) > d.options.Bytes {
+	if d.size+int64(lines.Len()) > d.options.Bytes && !d.replaying {
 		if err := d.rotate(); err != nil {
 			return err
 		}

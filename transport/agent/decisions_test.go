@@ -5,6 +5,7 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -276,5 +277,33 @@ func TestAFullLogOfFewHoursGetsAWarning(t *testing.T) {
 	}
 	if clear(w.warned); warns(3 * dayMs) {
 		t.Error("a full log of three days gets the warning")
+	}
+}
+
+// A market that starts late reads the log while the others vote. It must see each earlier decision once.
+func TestALaterReplayLetsOthersAppend(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "decisions")
+	d, _ := open(t, path, LogOptions{Bytes: 2 * maxLogLine, Files: 10})
+	many := slices.Repeat([]Decision{someDecision(1)}, 200) // two of these exceed a file
+	for range 2 {
+		if err := d.append(many); err != nil {
+			t.Fatal(err)
+		}
+	}
+	seen := 0
+	err := d.replay(func(one Decision) error {
+		if one.Number != 1 {
+			return nil
+		}
+		if seen++; seen > 1 {
+			return nil
+		}
+		return d.append(slices.Repeat([]Decision{someDecision(2)}, 200))
+	})
+	if err != nil || seen != 2*len(many) || exists(numbered(path, 2)) {
+		t.Fatalf("the replay saw %d decisions and ended with %v; the log was rotated: %t", seen, err, exists(numbered(path, 2)))
+	}
+	if err := d.append(many[:1]); err != nil || !exists(numbered(path, 2)) || len(numbersIn(t, path)) != 3*len(many)+1 {
+		t.Errorf("afterwards: %v, %d decisions, rotated: %t", err, len(numbersIn(t, path)), exists(numbered(path, 2)))
 	}
 }
