@@ -145,7 +145,7 @@ func (o *Outbox) applyFirst(eras []client.Recovery, page []api.Event) (done int,
 			}
 			e := page[done]
 			err := applyEvent(t, e, func(before, after *record) error {
-				if e.Receipt != nil && before.Leaf >= uint64(e.Leaf) {
+				if e.Checkpoint == nil && e.Receipt != nil && before.Leaf >= uint64(e.Leaf) {
 					return nil // after a recovery, events come again that this record has already
 				}
 				touched++

@@ -168,7 +168,7 @@ func (r *record) encode() []byte {
 	return text
 }
 
-// decodeRecord uses the faster of the two packages. It would encode other bytes.
+// decodeRecord uses the faster JSON package. Encoding stays with encoding/json, so that stored bytes do not change.
 func decodeRecord(text []byte) (*record, error) {
 	var r record
 	if err := json2.Unmarshal(text, &r); err != nil {

@@ -206,3 +206,20 @@ func reportDuringWave(b *testing.B, config Config) (delays []time.Duration) {
 	}
 	return delays
 }
+
+// A faulty node's checkpoint that also has a receipt and an old leaf must not make the outbox repeat it for ever.
+func TestCheckpointWithAReceiptEnds(t *testing.T) {
+	config := newWave(t, shortTurn, shortTurn)
+	events := config.Cluster.(wave).events
+	last := &events[len(events)-1]
+	last.Receipt, last.Leaf = events[0].Receipt, 0
+	final := 0
+	config.OnChange = func(s Status) {
+		if s.Final {
+			final++
+		}
+	}
+	if err := mustOpen(t, config).applyEvents(nil, events); err != nil || final != shortTurn {
+		t.Errorf("%d records are final: %v", final, err)
+	}
+}
