@@ -182,7 +182,8 @@
 // round trips between the nodes, and after three at a follower.
 //
 // Some cuts state the digest of an earlier state, and Apply cannot pass them without it. The leader
-// holds such a cut back until its own digest is ready. A slow digest then delays finality, but no response.
+// holds such a cut back until its own digest is ready. A slow digest then delays finality, but none of its
+// responses. A follower that is slower than the leader and the rest of the lag still waits in Apply.
 //
 // The leader goes on collecting for a final cut, up to 10 s and beside later cuts. The header of the
 // next tick carries the cosignatures that complete a pending change of the committee, or else the

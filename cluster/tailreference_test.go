@@ -212,3 +212,20 @@ func TestStopEndsASnapshot(t *testing.T) {
 		t.Errorf("the log has an error for %q", why)
 	}
 }
+
+func TestLargeImageIsSyncedInParts(t *testing.T) {
+	file, err := os.Create(filepath.Join(t.TempDir(), "image"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer file.Close()
+	f := &syncingFile{file: file, unsynced: syncEvery - 4}
+	for _, want := range []int{syncEvery - 1, 0, 3} {
+		if n, err := f.Write([]byte("abc")); n != 3 || err != nil || f.unsynced != want {
+			t.Errorf("wrote %d bytes (%v), and %d are not synced, want %d", n, err, f.unsynced, want)
+		}
+	}
+	if got, err := os.ReadFile(file.Name()); string(got) != "abcabcabc" {
+		t.Errorf("the file has %q: %v", got, err)
+	}
+}
