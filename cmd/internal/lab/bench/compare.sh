@@ -16,7 +16,7 @@ measure() {
 
 for ((round = 0; round < ${ROUNDS:-5}; round++)); do
 	for program in "$old" "$new"; do
-		measure "$program, shared signatures" "$program" bench --agreements --for 6s --batch 1024 --per-signature 512
+		measure "$program, shared signatures" "$new" bench --program "$program" --agreements --for 6s --batch 1024 --per-signature 512
 		beside=("$dir/beside-etcd" -program "$program" -agreements -for 6s)
 		measure "$program and etcd, a signature each" "${beside[@]}"
 		measure "$program and etcd, shared signatures" "${beside[@]}" -batch 1024 -per-signature 512

@@ -25,11 +25,12 @@ func newDeferredWork(s *cluster) *deferredWork {
 	return &deferredWork{cpuSeconds: make([]float64, len(s.nodes))}
 }
 
-// catchUp measures the work that the nodes have left after a window whose clock stopped at some time.
-func (p *phase) catchUp(ctx context.Context, stopped time.Time) error {
-	before := p.usage()
+// catchUp measures the work that the nodes have left after a window. It can include up to five seconds in which an
+// auditor waits for its next look.
+func (p *phase) catchUp(ctx context.Context) error {
+	before, began := p.usage(), time.Now()
 	err := p.awaitDeferred(ctx)
-	p.deferred.elapsed += time.Since(stopped)
+	p.deferred.elapsed += time.Since(began)
 	for i, now := range p.usage() {
 		p.deferred.cpuSeconds[i] += now.cpuSeconds - before[i].cpuSeconds
 	}

@@ -39,16 +39,47 @@ func (r *fleetRun) reportAtPace(ctx context.Context) error {
 			}
 		})
 	}
-	if err := r.measurePace(ctx, "waiting", &r.out.Waiting, r.untilSettled(1)); err != nil {
-		return err
-	}
-	if err := r.measurePace(ctx, "settling", &r.out.Settling, r.untilSettled(r.config.Meters)); err != nil {
-		return err
-	}
+	published := new(finality)
+	reporting.Go(func() { published.watch(paced, r.watchers[r.leader]) })
 	whole := r.config.SettleEvery + r.config.For
-	return r.measurePace(ctx, "steady", &r.out.Steady, func(_ stageCounts, elapsed time.Duration) (bool, string) {
-		return elapsed >= whole, fmt.Sprintf("%v of %v at the real pace", elapsed.Round(time.Second), whole)
-	})
+	parts := []pacePart{
+		{name: "waiting", out: &r.out.Waiting, step: r.untilSettled(1)},
+		{name: "settling", out: &r.out.Settling, step: r.untilSettled(r.config.Meters)},
+		{name: "steady", out: &r.out.Steady, step: func(_ stageCounts, elapsed time.Duration) (bool, string) {
+			return elapsed >= whole, fmt.Sprintf("%v of %v at the real pace", elapsed.Round(time.Second), whole)
+		}},
+	}
+	last, err := r.mark(ctx)
+	for i := 0; i < len(parts) && err == nil; i++ {
+		parts[i].from = last
+		err = r.profiled(ctx, parts[i].name, func(ctx context.Context) error { return r.runPart(ctx, &parts[i]) })
+		last = parts[i].to
+	}
+	for i := 0; i < len(parts) && err == nil; i++ {
+		err = r.sumUp(ctx, parts[i], published)
+	}
+	return err
+}
+
+// A pacePart is one of the times at the real pace. Each begins where the one before it ended.
+type pacePart struct {
+	name     string
+	out      *FleetPace
+	step     paceStep
+	from, to paceMark
+}
+
+// A paceMark has the totals at one moment.
+type paceMark struct {
+	at      time.Time
+	settled int
+	nodes   []scrape
+}
+
+func (r *fleetRun) mark(ctx context.Context) (m paceMark, err error) {
+	m.at, m.settled = time.Now(), r.seen.now().settled
+	m.nodes, err = r.scrapeAll(ctx)
+	return m, err
 }
 
 // A paceStep reports whether a part of the run is over, or else its progress.
@@ -76,48 +107,35 @@ func (r *fleetRun) keepPace(ctx context.Context, g *gateway, delay time.Duration
 	return nil
 }
 
-// measurePace measures the readings that the gateways get until a step is done.
-func (r *fleetRun) measurePace(ctx context.Context, name string, out *FleetPace, step paceStep) error {
-	return r.profiled(ctx, name, func(ctx context.Context) error {
-		before, err := r.scrapeAll(ctx)
-		if err != nil {
-			return err
-		}
-		if err := r.timeReadings(ctx, out, step); err != nil {
-			return err
-		}
-		after, err := r.scrapeAll(ctx)
-		out.AtNodes = nodeTimesBetween(before, after)
-		return err
-	})
-}
-
-// timeReadings is the part of measurePace that the gateways see.
-func (r *fleetRun) timeReadings(ctx context.Context, out *FleetPace, step paceStep) error {
+// runPart waits until a part is over, and marks its end.
+func (r *fleetRun) runPart(ctx context.Context, p *pacePart) error {
 	side, stop := context.WithCancel(ctx)
-	published, before, began := &finality{}, r.seen.now(), time.Now()
 	var watching sync.WaitGroup
 	defer watching.Wait()
 	defer stop()
-	watching.Go(func() { published.watch(side, r.watchers[r.leader]) })
-	watching.Go(func() { r.watchResources(side, out) })
-	if err := r.await(ctx, func(c stageCounts) (bool, string) { return step(c, time.Since(began)) }); err != nil {
-		return err
+	watching.Go(func() { r.watchResources(side, p.out) })
+	err := r.await(ctx, func(c stageCounts) (bool, string) { return p.step(c, time.Since(p.from.at)) })
+	if err == nil {
+		p.to, err = r.mark(ctx)
 	}
-	ended := time.Now()
-	out.Settled = r.seen.now().settled - before.settled
+	return err
+}
+
+// sumUp waits until the readings that the gateways got in a part are final, and computes its figures.
+func (r *fleetRun) sumUp(ctx context.Context, p pacePart, published *finality) error {
 	err := r.await(ctx, func(stageCounts) (bool, string) {
-		return !r.seen.waitsSince(ended), "the last readings wait for their response"
+		return !r.seen.waitsSince(p.to.at), "the last readings wait for their response"
 	})
 	if err != nil {
 		return err
 	}
-	samples, latency := r.seen.answeredBetween(began, ended)
+	samples, latency := r.seen.answeredBetween(p.from.at, p.to.at)
 	final, err := published.latencies(ctx, samples)
 	if err != nil {
 		return err
 	}
-	out.Rate, out.FinalP99Ms = rateOf(len(samples), ended.Sub(began), latency), milliseconds(final.quantile(99))
+	p.out.Rate, p.out.FinalP99Ms = rateOf(len(samples), p.to.at.Sub(p.from.at), latency), milliseconds(final.quantile(99))
+	p.out.Settled, p.out.AtNodes = p.to.settled-p.from.settled, nodeTimesBetween(p.from.nodes, p.to.nodes)
 	return nil
 }
 

@@ -54,7 +54,7 @@ func (r *fleetRun) makePast(ctx context.Context) error {
 				return err
 			}
 		}
-		if err := r.writeDecisions(ctx); err != nil {
+		if err := r.writeDecisions(ctx, votes.number); err != nil {
 			return err
 		}
 		if err := nodes.awaitIndex(ctx); err != nil {

@@ -201,7 +201,6 @@ func (p *phase) signAndSend(ctx context.Context, left time.Duration, want int) (
 		err = p.awaitOpen(ctx, 0)
 	}
 	p.elapsed = p.spans.stop()
-	stopped := time.Now()
 	if err == nil && p.open > 0 && p.config.SettleEvery > 0 {
 		err = p.awaitSettled(ctx)
 	}
@@ -211,7 +210,7 @@ func (p *phase) signAndSend(ctx context.Context, left time.Duration, want int) (
 		p.used[i] = now
 	}
 	if err == nil && p.deferred != nil {
-		err = p.catchUp(ctx, stopped)
+		err = p.catchUp(ctx)
 	}
 	return t, errors.Join(err, profiled())
 }
