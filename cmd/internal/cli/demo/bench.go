@@ -44,10 +44,10 @@ settled. A million meters need 20 GB of memory and half an hour:
    tallyvault bench --dir /var/tmp/bench --fleet --meters 1000000 --settle-every 8m
 
 --daily first makes the state and the agents' logs that production has after three days, which
-takes 200 kB of disk for each meter. The next daily settlements are due --settle-every (5m)
-after that, and all meters must have reported by then:
+takes 240 kB of disk for each meter. The next daily settlements are due --settle-every after
+that, and all meters must have reported by then. The default is 2m, and 5ms for each meter:
 
-   tallyvault bench --dir /var/tmp/bench --fleet --daily --meters 100000 --settle-every 8m
+   tallyvault bench --dir /var/tmp/bench --fleet --daily --meters 100000
 
 --failovers measures instead how long writes stop when the leader is killed:
 

@@ -41,7 +41,8 @@ func (r *fleetRun) reportAtPace(ctx context.Context) error {
 	}
 	published := new(finality)
 	reporting.Go(func() { published.watch(paced, r.watchers[r.leader]) })
-	whole := r.config.SettleEvery + r.config.For
+	epoch := time.Duration(r.Genesis.EpochBlocks) * time.Duration(r.Genesis.BlockMs) * time.Millisecond
+	whole := epoch + r.config.For
 	parts := []pacePart{
 		{name: "waiting", out: &r.out.Waiting, step: r.untilSettled(1)},
 		{name: "settling", out: &r.out.Settling, step: r.untilSettled(r.config.Meters)},

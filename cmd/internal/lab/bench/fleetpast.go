@@ -19,11 +19,18 @@ const (
 	heldDays = 3
 	// pastReadings is the number of half hours in the past of a daily fleet. The next reading completes the fourth day.
 	pastReadings = (heldDays+1)*readingsADay - 1
-	// defaultLead is the time from the end of the past to the next settlements. It is enough for 100,000 meters.
-	defaultLead = 5 * time.Minute
+	// dailyEpoch bounds the epoch of a fleet with a past, and so the last part of its run.
+	dailyEpoch = 5 * time.Minute
 	// creditedTogether is the number of readings of the past that wait for their votes at once.
 	creditedTogether = 16 * fsm.MaxReadings
 )
+
+// defaultLead returns the time from the end of the past to the next settlements. In it, three agents on two slow cores read
+// their logs, hold their votes, and credit a reading of each meter.
+func defaultLead(meters int) time.Duration {
+	const forEach = 5 * time.Millisecond
+	return min(2*time.Minute+time.Duration(meters)*forEach, realInterval-time.Minute).Round(time.Second)
+}
 
 // dailyBlocks returns the batch interval of a fleet with a past. The readings of its last day take a jump of the clock each,
 // and leave the lead until the settlements.

@@ -60,11 +60,11 @@ type fleetRun struct {
 
 // runFleet founds a cluster with the energy market of the profile production, and measures a fleet there.
 func runFleet(ctx context.Context, c Config, s *Summary) error {
-	first, epoch := 1, defaultFleetBatch
+	first, untilDue := 1, defaultFleetBatch
 	if c.Daily {
-		first, epoch = pastReadings+1, defaultLead
+		first, untilDue = pastReadings+1, defaultLead(c.Meters)
 	}
-	c.SettleEvery, s.Fleet = cmp.Or(c.SettleEvery, epoch), new(FleetRun)
+	c.SettleEvery, s.Fleet = cmp.Or(c.SettleEvery, untilDue), new(FleetRun)
 	r := &fleetRun{jobs: jobs{config: c}, first: first, out: s.Fleet}
 	r.since = time.Now().Add(-time.Duration(r.first+1) * realInterval)
 	r.seen = newStages(r.registerAt(r.timeOf(r.first)))
@@ -98,6 +98,7 @@ func (r *fleetRun) found() error {
 	if r.config.Daily {
 		g.CreatedAt = r.timeOf(-1).UnixMilli()
 		market.BatchIntervalBlocks = dailyBlocks(g.EpochBlocks)
+		g.EpochBlocks = min(g.EpochBlocks, uint64(dailyEpoch.Milliseconds())/uint64(g.BlockMs))
 		market.DisputeWindowBlocks = heldDays * market.BatchIntervalBlocks
 	}
 	r.cluster, err = found(r.config, g)
