@@ -39,7 +39,7 @@ takes about eight minutes, and nothing else should write to the disk meanwhile:
 
 --fleet measures a large fleet with the market and the rate limits of production. All meters
 report at once through gateways, and then each every half hour, while the readings are
-settled. A million meters need 20 GB of memory and half an hour:
+settled. A million meters need 20 GB of memory and over half an hour:
 
    tallyvault bench --dir /var/tmp/bench --fleet --meters 1000000 --settle-every 8m
 
