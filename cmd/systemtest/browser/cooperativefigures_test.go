@@ -20,7 +20,7 @@ func transfersIn(file string) (cells []string) {
 	return cells
 }
 
-// shows waits until a page has all texts, whatever its white space. It must have no words for a terminal.
+// shows waits until a page contains all texts, ignoring white space. It also fails if the page uses command-line terms.
 func (n newcomer) shows(path string, texts ...string) {
 	n.t.Helper()
 	rig.AwaitWithin(n.t, patience, "the figures of "+path, func() error {
