@@ -81,7 +81,7 @@ profile: ## write the profile with which releases are optimized, from benchmarks
 	CGO_ENABLED=0 go build -trimpath -o '$(DIR)/tallyvault' ./cmd/tallyvault
 	cd '$(DIR)' && ./tallyvault bench --dir each --agreements --for 8s --profiles profiles/each
 	cd '$(DIR)' && ./tallyvault bench --dir shared --agreements --for 8s --profiles profiles/shared --batch 1024 --per-signature 512
-	cd '$(DIR)' && go tool pprof -proto -output '$(CURDIR)/deploy/release.pgo' tallyvault profiles/*/node-?.cpu-*.pprof profiles/*/settle/*.pprof
+	cd '$(DIR)' && go tool pprof -proto -output '$(CURDIR)/deploy/release.pgo' tallyvault profiles/*/node-?.pprof profiles/*/settle/*.pprof
 
 .PHONY: release-check
 release-check: $(NFPM) ## build the release of the last commit twice, and compare every byte

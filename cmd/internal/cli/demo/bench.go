@@ -96,7 +96,7 @@ func BenchCommand() *cli.Command {
 			&cli.BoolFlag{Name: "hold", Usage: "with --leaves: release no settlements before the repetition"},
 			&cli.IntFlag{Name: "failovers", Usage: "kill the leader this number of times, and measure only when writes continue"},
 			&cli.BoolFlag{Name: "life", Usage: "measure routine jobs, and the cost of a reading at the real pace; --leaves is what readings add in a month (default: 60000)"},
-			&cli.BoolFlag{Name: "fleet", Usage: "measure meters that report through gateways, at once and then at the real pace; --clients is the number of gateways, and --settle-every is 1m by default"},
+			&cli.BoolFlag{Name: "fleet", Usage: "measure meters that report through gateways, at once and then at the real pace; --clients is the number of gateways, and --settle-every is 1m by default, except with --daily"},
 			&cli.BoolFlag{Name: "daily", Usage: "with --fleet: begin with three daily settlements and a day of readings for each meter, and with three days in the agents' logs"},
 			&cli.DurationFlag{Name: "rtt", Usage: "round trip between each two nodes, such as 250ms"},
 			&cli.StringFlag{Name: "bandwidth", Usage: "with --rtt: `RATE` of each link in each direction, such as 10Mbit or 512kbit (default: no limit)"},

@@ -1,21 +1,23 @@
 package bench
 
 import (
+	"bufio"
 	"context"
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"net/http"
 	"os"
 	"path/filepath"
 	"runtime/pprof"
-	"sync/atomic"
+	"time"
 
 	"golang.org/x/sync/errgroup"
 )
 
-// profileSeconds is the length of each of a server's consecutive processor profiles. pprof merges them.
-const profileSeconds = 5
+// maxProfile is the longest processor profile that a node records.
+const maxProfile = 2 * time.Minute
 
 // profile starts the profiles of the first window, without the time spent on signing before it.
 func (p *phase) profile(ctx context.Context) (end func() error, err error) {
@@ -26,7 +28,7 @@ func (p *phase) profile(ctx context.Context) (end func() error, err error) {
 }
 
 // startProfiles starts processor profiles of this process and of servers in a directory, unless that is empty. They last
-// until the caller calls end, which waits for the current profile of each server.
+// until the caller calls end.
 func startProfiles(ctx context.Context, dir string, servers []*server) (end func() error, err error) {
 	if dir == "" {
 		return func() error { return nil }, nil
@@ -42,28 +44,61 @@ func startProfiles(ctx context.Context, dir string, servers []*server) (end func
 		return nil, errors.Join(err, own.Close())
 	}
 	var group errgroup.Group
-	var ended atomic.Bool
+	work, endWork := context.WithCancel(ctx)
 	for _, s := range servers {
-		group.Go(func() error { return s.recordProfiles(ctx, dir, &ended) })
+		group.Go(func() error { return s.recordProfiles(work, dir) })
 	}
 	return func() error {
-		ended.Store(true)
+		endWork()
 		pprof.StopCPUProfile()
 		return errors.Join(group.Wait(), own.Close())
 	}, nil
 }
 
-// recordProfiles writes one processor profile after another into numbered files, until the work has ended.
-func (s *server) recordProfiles(ctx context.Context, dir string, ended *atomic.Bool) error {
-	url := fmt.Sprintf("http://%s/debug/pprof/profile?seconds=%d", s.ops, profileSeconds)
-	for number := 1; ; number++ {
-		if err := fetch(ctx, url, filepath.Join(dir, fmt.Sprintf("%s.cpu-%03d.pprof", s.name, number))); err != nil {
+// recordProfiles writes the server's processor profile until work ends. If that takes longer than one profile may, the
+// rest is in numbered files, which pprof merges.
+func (s *server) recordProfiles(work context.Context, dir string) error {
+	name := s.name + ".pprof"
+	for next := 2; ; next++ {
+		profile, err := s.processorProfile(work)
+		if err != nil {
 			return fmt.Errorf("profile of %s: %w", s.name, err)
 		}
-		if ended.Load() {
-			return nil
+		if err := os.WriteFile(filepath.Join(dir, name), profile, 0o600); err != nil || work.Err() != nil {
+			return err
 		}
+		name = fmt.Sprintf("%s-%d.pprof", s.name, next)
 	}
+}
+
+// processorProfile requests the longest profile. When work ends, it closes the sending half of the connection. The server
+// then stops, and still sends what it has recorded.
+func (s *server) processorProfile(work context.Context) ([]byte, error) {
+	ctx := context.WithoutCancel(work)
+	url := fmt.Sprintf("http://%s/debug/pprof/profile?seconds=%d", s.ops, int(maxProfile.Seconds()))
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, url, http.NoBody)
+	if err != nil {
+		return nil, err
+	}
+	conn, err := new(net.Dialer).DialContext(ctx, "tcp", s.ops)
+	if err != nil {
+		return nil, err
+	}
+	defer conn.Close()
+	if err := errors.Join(conn.SetDeadline(time.Now().Add(2*maxProfile)), request.Write(conn)); err != nil {
+		return nil, err
+	}
+	stop := context.AfterFunc(work, func() { _ = conn.(*net.TCPConn).CloseWrite() }) // reading reports a broken connection
+	defer stop()
+	response, err := http.ReadResponse(bufio.NewReader(conn), request)
+	if err != nil {
+		return nil, err
+	}
+	defer response.Body.Close()
+	if response.StatusCode != http.StatusOK {
+		return nil, fmt.Errorf("the answer has status %d", response.StatusCode)
+	}
+	return io.ReadAll(response.Body)
 }
 
 // fetch writes the answer of a URL into a file.
