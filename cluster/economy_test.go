@@ -14,7 +14,7 @@ func TestEconomyIsTheSameInAWholeEpoch(t *testing.T) {
 	h := newHistory(t, newCommittee(t))
 	k := newStatementKeeper(t, h.r)
 	figures := func() *Economy {
-		if err := k.follow(t.Context(), h.view()); err != nil {
+		if err := k.follow(t.Context(), indexGoalOf(h.view())); err != nil {
 			t.Fatal(err)
 		}
 		var e *Economy

@@ -325,7 +325,7 @@ func TestEnergyIsThatOfTheReadings(t *testing.T) {
 			first := h.roofs[0].at
 			acts := []func(*roof){h.importReadings, h.importReadings, h.importReadings, h.settle, h.settle, h.dispute, h.dispute, h.dispute, h.exchange}
 			follow := func(k *statementKeeper) {
-				if err := k.follow(t.Context(), h.history.view()); err != nil {
+				if err := k.follow(t.Context(), indexGoalOf(h.history.view())); err != nil {
 					t.Fatal(err)
 				}
 			}
@@ -379,7 +379,7 @@ func TestLongStepsAreIndexedInSeveralWrites(t *testing.T) {
 		t.Fatalf("the first write reaches %+v of %+v: %v", at, end, err)
 	}
 	var units big.Int
-	err := errors.Join(h.keeper.follow(t.Context(), view), h.keeper.index.Read(func(r *statements.Reader) error {
+	err := errors.Join(h.keeper.follow(t.Context(), indexGoalOf(view)), h.keeper.index.Read(func(r *statements.Reader) error {
 		return r.MarketEnergy("energy", []int64{0, 2 * until}, func(_ string, all []statements.Energy) { units.Add(&units, all[0].Units) })
 	}))
 	if want := fmt.Sprint(7*count, strings.Repeat("0", statements.MarketDecimals)); err != nil || units.String() != want {

@@ -99,14 +99,14 @@ func (k *statementKeeper) run(ctx context.Context) {
 			wanted = k.faulty
 		}
 		// The view comes first, as in the auditor.
-		view := k.replica.view.Load()
-		if !k.replica.journalComplete() || !wanted && view.TreeSize() < k.read+statementsLeaves {
+		goal := indexGoalOf(k.replica.view.Load())
+		if !k.replica.journalComplete() || !wanted && goal.end.Leaves < k.read+statementsLeaves {
 			continue
 		}
-		err := k.follow(ctx, view)
+		err := k.follow(ctx, goal)
 		if _, damaged := errors.AsType[*statements.DamagedError](err); damaged {
 			if err = k.replace(err); err == nil {
-				err = k.follow(ctx, view)
+				err = k.follow(ctx, goal)
 			}
 		}
 		if ctx.Err() == nil {
@@ -141,22 +141,32 @@ func (k *statementKeeper) replace(damage error) error {
 	return k.index.Reset()
 }
 
-// follow adds all receipts up to a state.
-func (k *statementKeeper) follow(ctx context.Context, view *fsm.View) error {
+// An indexGoal is all that the index needs of a state. It may take many minutes to get there, and a view would keep
+// that state in memory meanwhile.
+type indexGoal struct {
+	facts statements.Facts
+	end   statements.Position
+}
+
+func indexGoalOf(view *fsm.View) indexGoal {
+	return indexGoal{statements.FactsOf(view.Genesis()), statements.Position{Leaves: view.TreeSize(), Entry: view.Number()}}
+}
+
+// follow adds all receipts up to a goal.
+func (k *statementKeeper) follow(ctx context.Context, goal indexGoal) error {
 	at, err := k.index.Position()
 	if err != nil {
 		return err
 	}
-	if size := view.TreeSize(); size > at.Leaves+statementsBatch {
+	if size := goal.end.Leaves; size > at.Leaves+statementsBatch {
 		k.log.Info("reading the journal for statements", "first", at.Leaves, "leaves", size)
 		defer func() { k.log.Info("read the journal for statements", "last", k.read, "leaves", size) }()
 	}
-	facts, end := statements.FactsOf(view.Genesis()), statements.Position{Leaves: view.TreeSize(), Entry: view.Number()}
-	for at.Entry < end.Entry {
+	for at.Entry < goal.end.Entry {
 		if !k.rest(ctx, k.storing) || !k.awaitDueItems(ctx) {
 			return ctx.Err()
 		}
-		if at, err = k.write(ctx, facts, end); err != nil {
+		if at, err = k.write(ctx, goal.facts, goal.end); err != nil {
 			return err
 		}
 		k.moved.fire()

@@ -41,7 +41,7 @@ func TestStatementsAgreeWithTheLedger(t *testing.T) {
 	k := newStatementKeeper(t, h.r)
 	for _, reference := range []string{"first", "second"} {
 		h.commands(h.c.deposits(reference, 3)...)
-		if err := k.follow(t.Context(), h.view()); err != nil {
+		if err := k.follow(t.Context(), indexGoalOf(h.view())); err != nil {
 			t.Fatal(err)
 		}
 		account, _ := h.view().Ledger().Account("payer/city")
@@ -56,7 +56,7 @@ func TestIndexRestsForItsLastWrite(t *testing.T) {
 	h := newHistory(t, newCommittee(t))
 	h.commands(h.c.deposits("first", 3)...)
 	k := newStatementKeeper(t, h.r)
-	if err := k.follow(t.Context(), h.view()); err != nil || k.storing <= 0 {
+	if err := k.follow(t.Context(), indexGoalOf(h.view())); err != nil || k.storing <= 0 {
 		t.Fatalf("storing took %v: %v", k.storing, err)
 	}
 	h.commands(h.c.deposits("second", 3)...)
@@ -66,7 +66,7 @@ func TestIndexRestsForItsLastWrite(t *testing.T) {
 		h.r.digests.running.Add(1)
 		defer h.r.digests.running.Add(-1)
 		began := time.Now()
-		if err := k.follow(t.Context(), h.view()); err != nil || time.Since(began) != (leafShare-1)*time.Second {
+		if err := k.follow(t.Context(), indexGoalOf(h.view())); err != nil || time.Since(began) != (leafShare-1)*time.Second {
 			t.Errorf("it rested for %v: %v", time.Since(began), err)
 		}
 	})
