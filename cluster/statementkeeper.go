@@ -45,7 +45,6 @@ type statementKeeper struct {
 	asked   atomic.Pointer[time.Time] // when a request last had to wait
 	reached atomic.Uint64             // leaves read, also those of the write in progress
 	faulty  bool                      // the index has not reached the state since an error; only run uses it
-	storing time.Duration             // the time that the last write took after it had read its leaves; only run uses it
 }
 
 // openStatements opens the index, or begins a new one.
@@ -163,7 +162,7 @@ func (k *statementKeeper) follow(ctx context.Context, goal indexGoal) error {
 		defer func() { k.log.Info("read the journal for statements", "last", k.read, "leaves", size) }()
 	}
 	for at.Entry < goal.end.Entry {
-		if !k.rest(ctx, k.storing) || !k.awaitDueItems(ctx) {
+		if !k.awaitDueItems(ctx) {
 			return ctx.Err()
 		}
 		if at, err = k.write(ctx, goal.facts, goal.end); err != nil {
@@ -188,10 +187,8 @@ func (k *statementKeeper) awaitDueItems(ctx context.Context) bool {
 // errWriteIsFull ends a batch early.
 var errWriteIsFull = errors.New("the write is full")
 
-// write adds the next batch of the leaves before a position. Storing them takes as long as reading them, and cannot rest.
-// So the next write begins with that rest.
+// write adds the next batch of the leaves before a position.
 func (k *statementKeeper) write(ctx context.Context, facts statements.Facts, end statements.Position) (next statements.Position, err error) {
-	read := time.Now()
 	err = k.index.Write(facts, func(w *statements.Writer, at statements.Position) (statements.Position, error) {
 		next = end
 		if at.Leaves+statementsBatch < end.Leaves {
@@ -213,10 +210,8 @@ func (k *statementKeeper) write(ctx context.Context, facts statements.Facts, end
 		if errors.Is(err, errWriteIsFull) {
 			k.read, err = next.Leaves, nil
 		}
-		read = time.Now()
 		return next, err
 	})
-	k.storing = time.Since(read)
 	return next, err
 }
 

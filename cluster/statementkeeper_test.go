@@ -51,27 +51,6 @@ func TestStatementsAgreeWithTheLedger(t *testing.T) {
 	}
 }
 
-// The part of a write that cannot rest still counts for the index's share of a busy node.
-func TestIndexRestsForItsLastWrite(t *testing.T) {
-	h := newHistory(t, newCommittee(t))
-	h.commands(h.c.deposits("first", 3)...)
-	k := newStatementKeeper(t, h.r)
-	if err := k.follow(t.Context(), indexGoalOf(h.view())); err != nil || k.storing <= 0 {
-		t.Fatalf("storing took %v: %v", k.storing, err)
-	}
-	h.commands(h.c.deposits("second", 3)...)
-	h.r.digests.wait()
-	synctest.Test(t, func(t *testing.T) {
-		k.share, k.storing = leafShare, time.Second
-		h.r.digests.running.Add(1)
-		defer h.r.digests.running.Add(-1)
-		began := time.Now()
-		if err := k.follow(t.Context(), indexGoalOf(h.view())); err != nil || time.Since(began) != (leafShare-1)*time.Second {
-			t.Errorf("it rested for %v: %v", time.Since(began), err)
-		}
-	})
-}
-
 func indexed(t *testing.T, k *statementKeeper, account treasury.AccountID) (at statements.Position, balance uint64) {
 	t.Helper()
 	if err := k.index.Read(func(r *statements.Reader) (err error) {
