@@ -16,7 +16,7 @@ import (
 // How long the nodes may take to elect a leader and serve: the bench's own, and those of
 // a running cluster.
 const (
-	readyWithin  = time.Minute
+	readyWithin  = 10 * time.Minute // the nodes of a large fleet first restore their state
 	targetWithin = 10 * time.Second
 )
 
