@@ -42,6 +42,7 @@ func main() {
 // options are the command line.
 type options struct {
 	config bench.Config
+	etcd   string   // another program for the members of its own cluster, or empty
 	urls   []string // of a running cluster
 	asJSON bool
 }
@@ -78,6 +79,7 @@ func parse(args []string, stderr io.Writer) (o options, err error) {
 	flags := flag.NewFlagSet("etcd", flag.ContinueOnError)
 	flags.SetOutput(stderr)
 	flags.StringVar(&config.Program, "program", "tallyvault", "the tallyvault `binary` that runs the nodes")
+	flags.StringVar(&o.etcd, "etcd", "", "another etcd `binary` that runs the members, if no URL is given (default: the built-in one)")
 	flags.StringVar(&config.Dir, "dir", "", "empty or absent `directory` for the clusters; with URLs, on the disk that etcd uses too")
 	flags.IntVar(&config.Nodes, "nodes", 3, "nodes, and members of etcd: 3, 5 or 7")
 	flags.IntVar(&config.Batch, "batch", 128, "readings in a request, and puts in a transaction; etcd at a URL takes 128 by default")
@@ -117,7 +119,7 @@ func (o options) measure(ctx context.Context) (bench.Summary, error) {
 	if len(o.urls) > 0 {
 		return compare(ctx, o.config, o.urls)
 	}
-	own, err := startMembers(ctx, o.config)
+	own, err := startMembers(ctx, o.etcd, o.config)
 	if err != nil {
 		return bench.Summary{}, err
 	}

@@ -48,8 +48,13 @@ type members struct {
 	disconnect context.CancelFunc
 }
 
-// startMembers starts a member for each node of the configuration, with the same links, and waits for a leader.
-func startMembers(ctx context.Context, config bench.Config) (*members, error) {
+// startMembers starts a member for each node of the configuration, with the same links, and waits for a leader. An
+// empty program means this one.
+func startMembers(ctx context.Context, program string, config bench.Config) (*members, error) {
+	program, err := memberProgram(program)
+	if err != nil {
+		return nil, err
+	}
 	if err := os.MkdirAll(config.Dir, 0o700); err != nil {
 		return nil, err
 	}
@@ -65,19 +70,27 @@ func startMembers(ctx context.Context, config bench.Config) (*members, error) {
 		m.urls = append(m.urls, "http://"+a.API)
 		m.listening = append(m.listening, a.Peer)
 	}
-	if err := m.start(ctx, config); err != nil {
+	if err := m.start(ctx, program, config); err != nil {
 		m.stop()
 		return nil, fmt.Errorf("starting etcd in %s: %w", config.Dir, err)
 	}
 	return m, nil
 }
 
-func (m *members) start(ctx context.Context, config bench.Config) error {
-	if err := m.connect(ctx, config.Link); err != nil {
-		return err
+// memberProgram returns the path of a program, or of this one if the name is empty.
+func memberProgram(name string) (string, error) {
+	if name == "" {
+		return os.Executable()
 	}
-	program, err := os.Executable()
+	path, err := exec.LookPath(name)
 	if err != nil {
+		return "", fmt.Errorf("correct -etcd, or omit it to use the built-in etcd: %w", err)
+	}
+	return path, nil
+}
+
+func (m *members) start(ctx context.Context, program string, config bench.Config) error {
+	if err := m.connect(ctx, config.Link); err != nil {
 		return err
 	}
 	var all []string

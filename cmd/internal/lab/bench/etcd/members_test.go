@@ -2,6 +2,8 @@ package main
 
 import (
 	"os"
+	"path/filepath"
+	"strings"
 	"testing"
 
 	"go.etcd.io/etcd/api/v3/version"
@@ -15,7 +17,7 @@ func TestMain(m *testing.M) {
 }
 
 func TestOwnMembersTakeTheLargestBatch(t *testing.T) {
-	own, err := startMembers(t.Context(), bench.Config{Dir: t.TempDir(), Nodes: 3})
+	own, err := startMembers(t.Context(), "", bench.Config{Dir: t.TempDir(), Nodes: 3})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -30,5 +32,14 @@ func TestOwnMembersTakeTheLargestBatch(t *testing.T) {
 	}
 	if err := c.Put(t.Context(), 0, make([][]byte, bench.MaxBatch)); err != nil {
 		t.Error(err)
+	}
+}
+
+func TestFlagNamesAnotherEtcd(t *testing.T) {
+	var stdout, stderr strings.Builder
+	missing := filepath.Join(t.TempDir(), "etcd")
+	status := run(t.Context(), []string{"-etcd", missing, "-dir", t.TempDir()}, &stdout, &stderr)
+	if status != 1 || !strings.Contains(stderr.String(), missing) {
+		t.Errorf("exit status %d: %s", status, &stderr)
 	}
 }
