@@ -3,6 +3,7 @@ package agent
 import (
 	"bytes"
 	"fmt"
+	"log/slog"
 	"maps"
 	"os"
 	"path/filepath"
@@ -185,5 +186,29 @@ func TestAMissingMarketDelaysNoOther(t *testing.T) {
 	<-node.voted
 	if err := stop(); err != nil {
 		t.Error(err)
+	}
+}
+
+// The warning comes as soon as the log is full, and not again within the hour.
+func TestFullLogThatIsTooShortWarnsOnce(t *testing.T) {
+	node, path := newStubNode(t, 10, "energy"), filepath.Join(t.TempDir(), "decisions")
+	w := node.voter(t, path, "energy")
+	var logged strings.Builder
+	w.log = slog.New(slog.NewTextHandler(&logged, nil))
+	decisions := w.agent.config.Decisions
+	defer decisions.Close()
+	decisions.options = LogOptions{Bytes: 16 << 10, Files: 2}
+	for step := range 20 {
+		decideOn(t, w, node.roofReadings("energy", node.meters, step))
+		want := 0
+		if exists(numbered(path, 1)) {
+			want = 1
+		}
+		if got := strings.Count(logged.String(), "the decision log is too short"); got != want {
+			t.Fatalf("%d warnings after %d readings of each meter, want %d", got, step+1, want)
+		}
+	}
+	if !strings.Contains(logged.String(), "files=2") {
+		t.Errorf("the log has %q", &logged)
 	}
 }

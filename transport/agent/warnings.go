@@ -132,17 +132,22 @@ func (w *marketVoter) warnOfUnchecked(meter string, v Verdict) {
 	}
 }
 
+// shortLog is the warning that concerns no rule.
+var shortLog = warning{}
+
 // warnOfShortLog warns if the decision log is full, and still too short to restore the meters' histories. It
-// looks once an hour, because after a restart it is too late.
+// looks when the log becomes full and then once an hour, because after a restart it is too late.
 func (w *marketVoter) warnOfShortLog(now int64) {
 	log := w.agent.config.Decisions
-	if !w.due(warning{}) || !exists(numbered(log.path, log.options.Files-1)) {
+	if !exists(numbered(log.path, log.options.Files-1)) || !w.due(shortLog) {
 		return
 	}
 	var oldest int64
 	err := ReadDecisions(log.path, func(d Decision) error { oldest = d.At; return errFound })
 	if errors.Is(err, errFound) && now-oldest < profileMs {
+		covers := time.Duration(now-oldest) * time.Millisecond
 		w.log.Warn("the decision log is too short for the history of frozen and stuck meters",
+			"covers", covers.Round(time.Second).String(), "files", log.options.Files,
 			"next", "raise --decision-log-files until the log covers three days")
 	}
 }
