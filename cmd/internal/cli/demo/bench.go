@@ -39,12 +39,16 @@ takes about eight minutes, and nothing else should write to the disk meanwhile:
 
 --fleet measures a large fleet with the market and the rate limits of production. All meters
 report at once through gateways, and then each every half hour, while the readings are
-settled. A million meters need 20 GB of memory and over half an hour:
+settled. It reports three times: until the first of those readings is settled, until the last,
+and one more epoch plus --for. A meter reports only every half hour, so use at least 10,000.
+Responses are timed at the gateways, with their own disk writes, and at the nodes. --profiles
+gets a folder of CPU profiles for each step. A million meters need 20 GB of memory and at
+least 20 minutes:
 
-   tallyvault bench --dir /var/tmp/bench --fleet --meters 1000000 --settle-every 8m
+   tallyvault bench --dir /var/tmp/bench --fleet --meters 1000000 --settle-every 4m
 
 --daily first makes the state and the agents' logs that production has after three days, which
-takes 240 kB of disk for each meter. The next daily settlements are due --settle-every after
+takes 200 kB of disk for each meter. The next daily settlements are due --settle-every after
 that, and all meters must have reported by then. The default is 2m, and 5ms for each meter:
 
    tallyvault bench --dir /var/tmp/bench --fleet --daily --meters 100000

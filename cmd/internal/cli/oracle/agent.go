@@ -49,7 +49,7 @@ file of interval values:
       --input meters.csv --tz Australia/Sydney`,
 		Flags: append(append(append([]cli.Flag{
 			policyFileFlag(), shell.KeyFlag("the oracle"), decisionLogFlag(),
-			&cli.Int64Flag{Name: "decision-log-bytes", Usage: "size at which the agent rotates the decision log (default 64 MiB)"},
+			&cli.Int64Flag{Name: "decision-log-bytes", Usage: "size in bytes at which the agent rotates the decision log (default 64 MiB)"},
 			&cli.IntFlag{Name: "decision-log-files", Usage: "number of log files to keep (default 4)"},
 			&cli.BoolFlag{Name: "vote-at-once", Usage: "send each vote without delay, also in a market that settles in batches"},
 			&cli.StringFlag{Name: "ops-addr", Usage: "`ADDRESS` for health checks and metrics, such as 127.0.0.1:9501 (default: none)"},
