@@ -220,6 +220,7 @@ type marketVoter struct {
 	warned map[warning]time.Time // when each was last logged
 
 	sawClaim  bool              // it has warned of a reading with stated units
+	sawNonce  bool              // it has requested the lane's nonce before
 	caughtUp  bool              // with the readings that were live at the agent's start
 	closed    uint64            // number up to which all readings were closed at the agent's start
 	cursor    uint64            // number of the last processed reading

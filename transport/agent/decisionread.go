@@ -34,15 +34,17 @@ func ReadDecisions(path string, yield func(Decision) error) error {
 	return err
 }
 
+// errNoLog refuses a file that does not begin like a log.
+var errNoLog = errors.New("this is not a decision log of an oracle agent; check the path")
+
+// repairAdvice ends the refusal of a corrupt line. Deleting the log would start the agent too, but without the histories.
+const repairAdvice = "restore the file, or delete only that line"
+
 // readLog reads the files of a log, oldest first. If the newest file ends in an
 // incomplete line, torn is its size without that line. Otherwise torn is -1.
 func readLog(path string, begin func(logHead) error, yield func(Decision) error) (torn int64, err error) {
-	oldest := 0
-	for oldest < mostLogFiles && exists(numbered(path, oldest+1)) {
-		oldest++
-	}
 	torn = -1
-	for n := oldest; n >= 0; n-- {
+	for n := oldestFile(path); n >= 0; n-- {
 		file, err := os.Open(numbered(path, n))
 		if errors.Is(err, os.ErrNotExist) {
 			continue // created with the next decision
@@ -56,13 +58,21 @@ func readLog(path string, begin func(logHead) error, yield func(Decision) error)
 			return -1, fmt.Errorf("decision log %s: %w", file.Name(), err)
 		}
 		if whole < size && n > 0 {
-			return -1, fmt.Errorf("decision log %s: the last line is incomplete, although this is not the newest file", file.Name())
+			return -1, fmt.Errorf("decision log %s: the last line is incomplete, although this is not the newest file; %s", file.Name(), repairAdvice)
 		}
 		if whole < size {
 			torn = whole
 		}
 	}
 	return torn, nil
+}
+
+// oldestFile returns the number of the oldest file of a log.
+func oldestFile(path string) (n int) {
+	for n < mostLogFiles && exists(numbered(path, n+1)) {
+		n++
+	}
+	return n
 }
 
 func exists(path string) bool {
@@ -75,9 +85,12 @@ func exists(path string) bool {
 func readLogFile(file io.Reader, begin func(logHead) error, yield func(Decision) error) (whole, size int64, err error) {
 	in := &logLines{in: bufio.NewReaderSize(file, maxLogLine)}
 	if line, ok := in.next(); ok {
-		if err := readLogHead(line, begin); err != nil {
-			return in.whole, in.size, fmt.Errorf("line 1: %w", err)
-		}
+		err = readLogHead(line, begin)
+	} else if !isTornHead(line) {
+		err = errNoLog
+	}
+	if err != nil {
+		return in.whole, in.size, fmt.Errorf("line 1: %w", err)
 	}
 	var batches [batchesAhead]logBatch
 	for i := range batches {
@@ -101,12 +114,20 @@ func readLogHead(line []byte, begin func(logHead) error) error {
 	}
 	head := logHead{Version: format.First}
 	if err := json.Unmarshal(line, &head); err != nil || head.Log != logName {
-		return errors.New("this is not a decision log of an oracle agent")
+		return errNoLog
 	}
 	if head.Version != logVersion {
 		return fmt.Errorf("this release does not support version %d of the decision log", head.Version)
 	}
 	return begin(head)
+}
+
+// isTornHead reports whether an incomplete first line may be what a crash left of a head, with zeros for lost bytes.
+// Anything else is somebody's file, and must not be cut off.
+func isTornHead(line []byte) bool {
+	written, _, _ := bytes.Cut(line, []byte{0})
+	start := []byte(`{"log":"` + logName + `"`)
+	return bytes.HasPrefix(start, written) || bytes.HasPrefix(written, start)
 }
 
 // logLines reads the complete lines of a file.
@@ -117,7 +138,7 @@ type logLines struct {
 	err         error // that ended the lines
 }
 
-// next returns a line that is valid until the next call.
+// next returns a line that is valid until the next call. After the last complete line it returns the rest, and false.
 func (l *logLines) next() (line []byte, ok bool) {
 	if l.err != nil {
 		return nil, false
@@ -128,7 +149,7 @@ func (l *logLines) next() (line []byte, ok bool) {
 		l.err = fmt.Errorf("line %d is longer than %d bytes", l.count+1, maxLogLine)
 	}
 	if l.err != nil {
-		return nil, false
+		return line, false
 	}
 	l.count, l.whole = l.count+1, l.size
 	return line, true
@@ -182,7 +203,7 @@ func (b *logBatch) each(yield func(Decision) error) error {
 		}
 	}
 	if b.err != nil {
-		return fmt.Errorf("line %d: %w", b.first+len(b.decisions), b.err)
+		return fmt.Errorf("line %d: %w; %s", b.first+len(b.decisions), b.err, repairAdvice)
 	}
 	return nil
 }

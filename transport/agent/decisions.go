@@ -139,7 +139,8 @@ func (d *Decisions) claim(cluster, oracle string) error {
 	defer d.mu.Unlock()
 	mine := logHead{logName, logVersion, cluster, oracle}
 	if d.owner != (logHead{}) && d.owner != mine {
-		return fmt.Errorf("the decision log %s belongs to oracle %s in cluster %s, not to %s in %s; choose another file", d.path, d.owner.Oracle, d.owner.Cluster, oracle, cluster)
+		return fmt.Errorf("the decision log %s belongs to oracle %s in cluster %s, not to %s in %s; choose another file, or move this one away",
+			numbered(d.path, oldestFile(d.path)), d.owner.Oracle, d.owner.Cluster, oracle, cluster)
 	}
 	d.owner = mine
 	return nil

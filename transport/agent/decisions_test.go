@@ -159,6 +159,7 @@ func TestDecisionLogsThatAreRefused(t *testing.T) {
 	head := `{"log":"tallyvault oracle decisions","version":1,"cluster":"c1","oracle":"olga"}` + "\n"
 	for name, text := range map[string]string{
 		"another file": "{\"rules\": []}\n",
+		"no line end":  "some notes",
 		"no JSON":      head + "hello\n",
 		"no reading":   head + "{}\n",
 		"no vote":      head + `{"market":"e","meter":"m","number":"1","identity":"` + strings.Repeat("00", 32) + `","vote":"maybe"}` + "\n",
@@ -272,7 +273,7 @@ func TestAFullLogOfFewHoursGetsAWarning(t *testing.T) {
 	if err := d.rotate(); err != nil {
 		t.Fatal(err)
 	}
-	if clear(w.warned); !warns(hourMs) || warns(hourMs) {
+	if !warns(hourMs) || warns(hourMs) {
 		t.Error("a full log of an hour must get one warning an hour")
 	}
 	if clear(w.warned); warns(3 * dayMs) {

@@ -157,7 +157,7 @@ func TestAnAgentRefusesADamagedLine(t *testing.T) {
 		t.Fatal(err)
 	}
 	want := fmt.Sprintf("decision log %s: line %d: ", path, damaged)
-	if err := node.agent(t, path).Run(t.Context()); err == nil || !strings.HasPrefix(err.Error(), want) {
+	if err := node.agent(t, path).Run(t.Context()); err == nil || !strings.HasPrefix(err.Error(), want) || !strings.HasSuffix(err.Error(), repairAdvice) {
 		t.Errorf("the agent ended with %v", err)
 	}
 	read := 0
@@ -189,26 +189,39 @@ func TestAMissingMarketDelaysNoOther(t *testing.T) {
 	}
 }
 
-// The warning comes as soon as the log is full, and not again within the hour.
-func TestFullLogThatIsTooShortWarnsOnce(t *testing.T) {
-	node, path := newStubNode(t, 10, "energy"), filepath.Join(t.TempDir(), "decisions")
-	w := node.voter(t, path, "energy")
-	var logged strings.Builder
-	w.log = slog.New(slog.NewTextHandler(&logged, nil))
-	decisions := w.agent.config.Decisions
-	defer decisions.Close()
-	decisions.options = LogOptions{Bytes: 16 << 10, Files: 2}
-	for step := range 20 {
-		decideOn(t, w, node.roofReadings("energy", node.meters, step))
-		want := 0
-		if exists(numbered(path, 1)) {
-			want = 1
+func TestANewLogOfAKeyThatHasVotedGetsAWarning(t *testing.T) {
+	for _, c := range []struct {
+		atStart api.Uint64 // the lane's last nonce
+		hasPast bool
+		want    int
+	}{{0, false, 0}, {7, true, 0}, {7, false, 1}} {
+		node := newStubNode(t, 1, "energy")
+		w := node.voter(t, filepath.Join(t.TempDir(), "decisions"), "energy")
+		var logged strings.Builder
+		w.lane, w.log, w.agent.config.Decisions.hasPast = "0", slog.New(slog.NewTextHandler(&logged, nil)), c.hasPast
+		for _, last := range []api.Uint64{c.atStart, c.atStart + 1} { // the second is the agent's own vote
+			node.lanes, w.nonce = []api.Lane{{Lane: "0", LastNonce: last}}, 0
+			if err := w.needNonce(t.Context()); err != nil {
+				t.Fatal(err)
+			}
 		}
-		if got := strings.Count(logged.String(), "the decision log is too short"); got != want {
-			t.Fatalf("%d warnings after %d readings of each meter, want %d", got, step+1, want)
+		if got := strings.Count(logged.String(), "this key has voted before"); got != c.want {
+			t.Errorf("%+v: %d warnings", c, got)
 		}
 	}
-	if !strings.Contains(logged.String(), "files=2") {
-		t.Errorf("the log has %q", &logged)
+}
+
+func TestTheRefusalNamesTheFileOfAnotherOracle(t *testing.T) {
+	node := newStubNode(t, 1000, "energy")
+	path := node.longLog(t)
+	own, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := os.WriteFile(path+".1", bytes.Replace(own, []byte(`"me"`), []byte(`"omar"`), 1), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if err := node.agent(t, path).Run(t.Context()); err == nil || !strings.Contains(err.Error(), path+".1 belongs to oracle omar") {
+		t.Errorf("the agent ended with %v", err)
 	}
 }

@@ -97,6 +97,7 @@ func peakHeap(run func()) int64 {
 
 // stubNode is a committee of one node with the same roofs in each market. It never answers a vote.
 type stubNode struct {
+	lanes  []api.Lane
 	config Config
 	meters []api.Meter
 	voted  chan struct{}
@@ -182,10 +183,12 @@ func (n *stubNode) answer(r *http.Request) any {
 			}
 		}
 		return page
+	case string(api.GetLanes):
+		return api.Lanes{Lanes: n.lanes}
 	case string(api.GetFeed):
 		return api.Problem{Status: http.StatusNotFound, Code: string(fsm.NotFound)}
 	}
-	return struct{}{} // no lane has a nonce
+	return struct{}{}
 }
 
 // sign returns the command of a reading, and gives the reading its identity.

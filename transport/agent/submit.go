@@ -219,5 +219,6 @@ func (w *marketVoter) needNonce(ctx context.Context) error {
 		return fmt.Errorf("requesting the next nonce: %w", err)
 	}
 	w.nonce = next
+	w.warnOfLostLog(next > 1)
 	return nil
 }

@@ -132,6 +132,16 @@ func (w *marketVoter) warnOfUnchecked(meter string, v Verdict) {
 	}
 }
 
+// warnOfLostLog warns if the key had voted before this start, although the decision log had no decision.
+func (w *marketVoter) warnOfLostLog(laneIsUsed bool) {
+	log := w.agent.config.Decisions
+	if laneIsUsed && !w.sawNonce && log != nil && !log.hasPast {
+		w.log.Warn("the decision log is new, but this key has voted before; without the meters' histories, the agent may exclude real units",
+			"next", "stop the agent, and restore all files of its log at "+log.path)
+	}
+	w.sawNonce = true
+}
+
 // shortLog is the warning that concerns no rule.
 var shortLog = warning{}
 
