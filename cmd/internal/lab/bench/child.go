@@ -1,6 +1,7 @@
 package bench
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -67,7 +68,7 @@ func (n *server) start(ctx context.Context, fail context.CancelCauseFunc, cmd *e
 	go func() {
 		err := process.Wait()
 		if ctx.Err() == nil && !killed.Load() {
-			fail(fmt.Errorf("%s ended unexpectedly (%w); its log is %s", n.name, err, log))
+			fail(fmt.Errorf("%s ended unexpectedly (%w); its log is %s", n.name, cmp.Or(err, errors.New("exit status 0")), log))
 		}
 	}()
 	return nil

@@ -150,7 +150,7 @@ func (c *Config) Validate() error {
 	case c.Life && (target || c.Hold || c.Pending+c.Failovers > 0 || c.SettleEvery > 0):
 		return errors.New("the life of a committee has its own clusters and markets: it takes no target, pending readings, holding, failovers or time to settle")
 	case c.Daily && (!c.Fleet || c.SettleEvery >= realInterval):
-		return fmt.Errorf("daily settlements require a fleet, and less than %v until they are due", realInterval)
+		return fmt.Errorf("--daily requires --fleet, and a --settle-every below %v", realInterval)
 	case c.Hold && c.Leaves == 0:
 		return errors.New("holding settlements requires a number of leaves for the journal")
 	case c.SettleEvery != 0 && (c.SettleEvery < time.Second || c.SettleEvery > MaxFor):
