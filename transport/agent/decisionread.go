@@ -38,7 +38,7 @@ func ReadDecisions(path string, yield func(Decision) error) error {
 var errNoLog = errors.New("this is not a decision log of an oracle agent; check the path")
 
 // repairAdvice ends the refusal of a corrupt line. Deleting the log would start the agent too, but without the histories.
-const repairAdvice = "restore the file, or delete only that line"
+const repairAdvice = "delete only that line, and keep the rest"
 
 // readLog reads the files of a log, oldest first. If the newest file ends in an
 // incomplete line, torn is its size without that line. Otherwise torn is -1.
