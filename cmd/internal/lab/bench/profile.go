@@ -64,7 +64,7 @@ func (s *server) recordProfiles(work context.Context, dir string) error {
 		if err != nil {
 			return fmt.Errorf("profile of %s: %w", s.name, err)
 		}
-		if err := os.WriteFile(filepath.Join(dir, name), profile, 0o600); err != nil || work.Err() != nil {
+		if err := os.WriteFile(filepath.Join(dir, name), profile, 0o644); err != nil || work.Err() != nil {
 			return err
 		}
 		name = fmt.Sprintf("%s-%d.pprof", s.name, next)
