@@ -73,7 +73,8 @@ func linksInSources(t *testing.T, comments bool) []string {
 		if d.IsDir() && skipped(d.Name()) {
 			return filepath.SkipDir
 		}
-		if !sourceFile.MatchString(file) || strings.HasSuffix(file, "_test.go") {
+		isReport := strings.HasPrefix(d.Name(), "gate-report") // it quotes the failures of an earlier run
+		if !sourceFile.MatchString(file) || strings.HasSuffix(file, "_test.go") || isReport {
 			return nil
 		}
 		text, err := os.ReadFile(file)
