@@ -1,7 +1,6 @@
 package bench
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -67,9 +66,13 @@ func (n *server) start(ctx context.Context, fail context.CancelCauseFunc, cmd *e
 	n.process, n.killed = process, killed
 	go func() {
 		err := process.Wait()
-		if ctx.Err() == nil && !killed.Load() {
-			fail(fmt.Errorf("%s ended unexpectedly (%w); its log is %s", n.name, cmp.Or(err, errors.New("exit status 0")), log))
+		if ctx.Err() != nil || killed.Load() {
+			return
 		}
+		if err == nil {
+			err = errors.New("exit status 0")
+		}
+		fail(fmt.Errorf("%s ended unexpectedly (%w); its log is %s", n.name, err, log))
 	}()
 	return nil
 }
