@@ -139,7 +139,7 @@ func (d *Decisions) claim(cluster, oracle string) error {
 	defer d.mu.Unlock()
 	mine := logHead{logName, logVersion, cluster, oracle}
 	if d.owner != (logHead{}) && d.owner != mine {
-		return fmt.Errorf("the decision log %s belongs to oracle %s in cluster %s, not to %s in %s; choose another file, and keep other logs apart from it",
+		return fmt.Errorf("the decision log %s belongs to oracle %s in cluster %s, not to %s in %s; check the key and the genesis, or give this agent a directory of its own",
 			numbered(d.path, oldestFile(d.path)), d.owner.Oracle, d.owner.Cluster, oracle, cluster)
 	}
 	d.owner = mine

@@ -137,7 +137,7 @@ func (w *marketVoter) warnOfLostLog(laneIsUsed bool) {
 	log := w.agent.config.Decisions
 	if laneIsUsed && !w.sawNonce && log != nil && !log.hasPast {
 		w.log.Warn("the decision log is new, but this key has voted before; without the meters' histories, the agent may exclude real units",
-			"next", "if it had a log, stop the agent, append all lines of "+log.path+" but the first to that log, and use it again")
+			"next", "if it had a log, join the two as in runbooks/oracle-agent.md#restore-a-decision-log; do not overwrite "+log.path)
 	}
 	w.sawNonce = true
 }
