@@ -34,6 +34,8 @@ var (
 		"b7c60890 storage_faults:32": "",
 		"90ae8178 storage_faults:29": awaitRepair,
 		"90ae8178 storage_faults:32": "",
+		// These words begin a sentence on today's first page.
+		"90ae8178 pages:92": `fetch $PAGES/ late.html 'This node reaches 1 of 3 nodes'`,
 	}
 
 	// addedWaits run before a line that would otherwise race with the nodes.
