@@ -16,9 +16,10 @@ import (
 )
 
 const (
-	releasesPage  = "docs/compatibility.md"
-	pythonLibrary = "deploy/examples/python/tallyvault.py"
-	nodeLibrary   = "deploy/examples/nodejs/tallyvault.mjs"
+	releasesPage    = "docs/compatibility.md"
+	guardedReleases = "deploy/compat/releases/order.txt"
+	pythonLibrary   = "deploy/examples/python/tallyvault.py"
+	nodeLibrary     = "deploy/examples/nodejs/tallyvault.mjs"
 )
 
 var (
@@ -78,6 +79,23 @@ func TestReleasesAgree(t *testing.T) {
 	}
 	if !slices.Equal(table, changelog) {
 		t.Errorf("%s has %q,\nand CHANGELOG.md has %q", releasesPage, table, changelog)
+	}
+}
+
+// The guards build each release from the commit in order.txt. The guards of this source were added before its last
+// commit, so that line can only be compared once the table names a commit.
+func TestGuardsAreOfTheListedCommits(t *testing.T) {
+	guarded := strings.Fields(readFile(t, guardedReleases))
+	list := releases(t)
+	slices.Reverse(list)
+	for i, r := range list {
+		if r.commit == "this source" {
+			continue
+		}
+		if i >= len(guarded) || guarded[i] != r.commit {
+			t.Errorf("%s is %s in %s, but %s has %q: see \"Make a release\" in docs/dev/conventions.md",
+				r.number, r.commit, releasesPage, guardedReleases, guarded)
+		}
 	}
 }
 

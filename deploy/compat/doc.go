@@ -12,6 +12,9 @@
 //	eras.tar.zst      a second era, a replaced node, a witness, and a crash
 //	sealed.tar.patch  a backup with a sealed segment, as far as its bytes differ from eras.tar.zst of v1.1.0
 //
+// From v1.2.0 on, the files were added before the release's last commit. The later commits changed nothing that is
+// stored or offered.
+//
 // Its journal is in deploy/journals. From v1.2.0 on, that journal and eras.tar.zst have corrections.
 //
 // Only v1.2.0 has clients.diff, with the names in tallyvault_api.py and api.mjs. Later releases have them in surface.diff.

@@ -20,7 +20,7 @@ const (
 	// longJournal is the release whose 16,384 leaves each later one seals again.
 	longJournal = "93d27a25"
 	// firstAPIClients is the first release with tallyvault_api.py and api.mjs. Their names are not in its surface.diff.
-	firstAPIClients = "b7c60890"
+	firstAPIClients = "237af0df"
 
 	// maxReleaseBytes limits the files of a release that stores differences, with its journal. About half of it is for
 	// a release that changes most packages of the Go API.
@@ -123,7 +123,7 @@ func TestSurfaceDiffLosesNothing(t *testing.T) {
 
 // A guard without its data would pass on nothing.
 func TestReleasesAreComplete(t *testing.T) {
-	expected := []string{needsMigration, "dbe36273", longJournal, "65fe5e51", "b7c60890", "90ae8178"}
+	expected := []string{needsMigration, "dbe36273", longJournal, "65fe5e51", "237af0df", "ff9df6f8"}
 	entries, err := os.ReadDir(releasesDir)
 	must(t, err)
 	for _, e := range entries {

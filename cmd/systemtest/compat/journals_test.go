@@ -70,7 +70,7 @@ func TestChangedJournalsAreNoticed(t *testing.T) {
 
 // A rule that no command in the journal reaches could change unnoticed.
 func TestFirstJournalHasEveryCommand(t *testing.T) {
-	firstWithTheirRules := map[string]fsm.Type{"dbe36273": fsm.TypeSetWitnesses, "93d27a25": fsm.TypeSetBudget, "b7c60890": fsm.TypeCorrect}
+	firstWithTheirRules := map[string]fsm.Type{"dbe36273": fsm.TypeSetWitnesses, "93d27a25": fsm.TypeSetBudget, "237af0df": fsm.TypeCorrect}
 	for commit, last := range firstWithTheirRules {
 		j, err := journal.OpenReadOnly(filepath.Join(copyJournal(t, commit), "journal"))
 		must(t, err)

@@ -22,20 +22,20 @@ var (
 		// Today's nodes know rules 3, and the script goes on under rules 2.
 		"65fe5e51 three_nodes:52": "",
 		// Today's nodes know rules 4, and the script goes on under rules 3.
-		"b7c60890 three_nodes:57": "",
-		"90ae8178 three_nodes:57": "",
+		"237af0df three_nodes:57": "",
+		"ff9df6f8 three_nodes:57": "",
 		// The newest rules are later ones today.
-		"b7c60890 rules_newest:32": awaitNewestRules,
-		"90ae8178 rules_newest:32": awaitNewestRules,
+		"237af0df rules_newest:32": awaitNewestRules,
+		"ff9df6f8 rules_newest:32": awaitNewestRules,
 		// These meters can be posted today, but the script posts them later and needs that id.
 		"65fe5e51 lists:50": "",
 		// Today's nodes repair a corrupt hash, so their journal is unreadable only for a moment.
-		"b7c60890 storage_faults:29": awaitRepair,
-		"b7c60890 storage_faults:32": "",
-		"90ae8178 storage_faults:29": awaitRepair,
-		"90ae8178 storage_faults:32": "",
+		"237af0df storage_faults:29": awaitRepair,
+		"237af0df storage_faults:32": "",
+		"ff9df6f8 storage_faults:29": awaitRepair,
+		"ff9df6f8 storage_faults:32": "",
 		// These words begin a sentence on today's first page.
-		"90ae8178 pages:92": `fetch $PAGES/ late.html 'This node reaches 1 of 3 nodes'`,
+		"ff9df6f8 pages:92": `fetch $PAGES/ late.html 'This node reaches 1 of 3 nodes'`,
 	}
 
 	// addedWaits run before a line that would otherwise race with the nodes.
