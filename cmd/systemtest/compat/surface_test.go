@@ -74,7 +74,8 @@ func runWith(t *testing.T, source, pkg string, files map[string]string) string {
 }
 
 var (
-	metricRow   = regexp.MustCompile("(?m)^\\| `(\\w+)` \\| (\\w+) \\|[^|]*\\|([^|]*)\\|")
+	// metricRow matches name, type and labels. The pages of older releases have a unit before the labels.
+	metricRow   = regexp.MustCompile("(?m)^\\| `(\\w+)` \\| (\\w+) \\|(?:(?:[^|`\n]*\\|)?((?: `\\w+`,?)+) \\|)?")
 	metricLabel = regexp.MustCompile("`(\\w+)`")
 )
 
