@@ -1,7 +1,7 @@
 // Package prometheus has alert rules, and examples of a scrape configuration and of an Alertmanager.
 //
 // tallyvault.rules.yml and runbooks/observability_map.md are made from the table of package
-// conditions. The map also leads to the panels of the dashboards in deploy/grafana:
+// conditions. The map also names metrics that the dashboards in deploy/grafana show:
 //
 //	go test ./deploy/prometheus -update
 //
