@@ -59,7 +59,8 @@ var internalLimits = []internalGroup{
 	{"copies of a limit on the page, and limits that another one there reaches first", `
 		journal.MaxRecord oracle.MaxProviders treasury.MaxFloors treasury.MaxProposals agent.maxPayload client.longestWait client.maxBatchBytes
 		outbox.maxIDs intake.MaxListed intake.maxInRequest intervals.MaxDecimals intervals.MaxMeterIDLength intervals.MaxQualityLength
-		fsm.maxFormat migrate.longestGap migrate.maxName`},
+		fsm.maxFormat migrate.longestGap migrate.maxName fund.maxNote`},
+	{"limits of older releases, which docs/releases states", `inbox.MaxBytes`},
 }
 
 func TestLimitsPageStatesTheConstants(t *testing.T) {
