@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -218,6 +219,9 @@ func TestCommittee(t *testing.T) {
 				got = append(got, f.Name)
 				if f.Object == "" || f.Sentence == "" || f.Since == 0 || f.Actor == "" || f.Command == "" || f.Severity != api.Critical && f.Severity != api.Warning {
 					t.Errorf("incomplete: %+v", f)
+				}
+				if (f.Name == "rules_inactive" || f.Name == "node_behind") && !strings.Contains(f.Sentence, "protocol version") {
+					t.Errorf("%s does not use the manual's term: %s", f.Name, f.Sentence)
 				}
 			}
 			if !slices.Equal(got, c.want) {

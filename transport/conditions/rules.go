@@ -33,10 +33,10 @@ func (s *Sight) nodesKnowing(rules uint32) (know int, behind []string) {
 // nodesBehind finds the nodes that stop, or have stopped, because of new rules.
 func (s *Sight) nodesBehind() (found []Finding) {
 	rules, release := s.Rules(), s.Release()
-	text := "%s stopped, because its release does not know rules %d, which the committee follows."
+	text := "%s stopped, because its release does not support protocol version %d, which the committee runs."
 	if next, decided := s.Raise(); decided {
 		rules, release = next.Number, next.Release
-		text = "%s will stop when rules %d become active, because its release does not know them."
+		text = "%s will stop when protocol version %d becomes active, because its release does not support it."
 	}
 	_, behind := s.nodesKnowing(rules)
 	for _, node := range behind {
@@ -67,7 +67,7 @@ func (s *Sight) inactiveRules() []Finding {
 	if _, decided := s.Raise(); decided || know < s.K() {
 		return nil
 	}
-	sentence := fmt.Sprintf("The committee follows rules %d, and %s can follow rules %d.", s.Rules(), phrase.Count(uint64(know), "node"), next)
+	sentence := fmt.Sprintf("The committee runs protocol version %d, and %s can run version %d.", s.Rules(), phrase.Count(uint64(know), "node"), next)
 	if len(behind) > 0 {
 		sentence += " First upgrade " + strings.Join(behind, ", ") + "."
 	}

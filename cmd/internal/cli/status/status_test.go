@@ -55,7 +55,7 @@ func cutOff(n *nodeStatus) {
 	n.Status.Peers = []api.Peer{{Node: "node-a", Reached: true}}
 	n.Conditions = []api.Condition{
 		{Condition: "no_majority", Object: "committee", Since: 1000},
-		{Condition: "rules_inactive", Object: "committee", Sentence: "The committee follows rules 1."},
+		{Condition: "rules_inactive", Object: "committee", Sentence: "The committee runs protocol version 1."},
 		{Condition: "disk_low", Object: "node-c", Sentence: "Its disk is low."},
 	}
 }
@@ -133,7 +133,7 @@ func TestStatusScreen(t *testing.T) {
 				"commits   yes: 3 of 3 nodes are running, 2 are needed, but no other node reaches node-c\n",
 				"reserve   No further node may fail", "If one more node fails", "Its disk is low.",
 			},
-			[]string{"rules 1"},
+			[]string{"protocol version 1"},
 		},
 		{
 			"a silent peer port, and a node that is down",
@@ -143,7 +143,7 @@ func TestStatusScreen(t *testing.T) {
 				n.Conditions = []api.Condition{{Condition: "no_majority", Since: 900_000}}
 			}), silent("node-b"), answered("node-c", 3, cutOff)},
 			[]string{"commits   NO: 2 of 3 nodes are running, 2 are needed, but no other node reaches node-c\n", "00:15:00 UTC"},
-			[]string{"rules 1"},
+			[]string{"protocol version 1"},
 		},
 		{
 			"a node that cannot call out",

@@ -50,7 +50,7 @@ func advice(s *Snapshot) (list []string) {
 		}
 	}
 	if oldRules > 0 {
-		old := "The committee follows old rules."
+		old := fmt.Sprintf("The committee runs protocol version %d, which is not the latest.", oldRules)
 		if adds := words.AddedBy(oldRules + 1); adds != "" {
 			old += fmt.Sprintf(" Version %d adds %s.", oldRules+1, adds)
 		}

@@ -55,7 +55,7 @@ var rows = []Row{
 		"Audit the journal of the node that the reason names. If only this node differs, replace it.", ledgersBalance,
 	},
 	{
-		"providers", "Do the providers deliver?", "of the readings that were due from each provider in the last day, the accepted ones; the median time from their signing to their acceptance; " +
+		"providers", "Do the providers deliver?", "of the readings that were due from each provider in the last day, those accepted into the log; the median time from their signing until then; " +
 			"meters whose newest reading came more than an interval late; and the conditions `meter_silent` and `claim_overdue`",
 		fmt.Sprintf("more than %s accepted, in less than %s, from every provider; at most half its meters late, none silent, no claim missing", phrase.Percent(minAvailability), phrase.Duration(maxLatency.Milliseconds())),
 		"tallyvault provider service", "register.md#how-much-did-the-providers-deliver-yesterday",
@@ -83,7 +83,7 @@ var rows = []Row{
 		"Find out whether readings arrive, and what became of them.", marketsEmit,
 	},
 	{
-		"economics", "Are the figures of the economy steady?", "change of prices, margin and the share of accepted readings from one week to the next, or one month for claims, in all markets together; the volume is not judged", "no figure changed by more than " + phrase.Percent(uint64(governor.Preset().Tolerance)),
+		"economics", "Are the figures of the economy steady?", "change of prices, margin and the share of credited readings from one week to the next, or one month for claims, in all markets together; the volume is not judged", "no figure changed by more than " + phrase.Percent(uint64(governor.Preset().Tolerance)),
 		"tallyvault governor status", "markets.md#may-a-market-go-live",
 		"`tallyvault governor history` shows since when, and `tallyvault governor history energy` one market. Find the reason, and wait for a steady week.", economySteady,
 	},
