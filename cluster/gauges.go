@@ -106,7 +106,7 @@ var (
 	descCredits  = describe("energy_pending_credits_total", "Settlements that are not released yet, or still disputed.", "market")
 	descDisputes = describe("energy_active_disputes_total", "Open disputes of settlements.", "market")
 	descOracles  = describe("oracle_active_count", "Oracles in the newest electorate.", "market")
-	descDepth    = describe("receipt_pending_depth", "Accepted readings that are not closed yet, so that they have no receipt.", "market")
+	descDepth    = describe("receipt_pending_depth", "Open readings, which have no receipt yet.", "market")
 	descTreasury = describe("treasury_balance", "The treasury's available balance, minor units.", "asset")
 	descBacklog  = describe("treasury_disbursement_backlog", "Disbursements that have not ended, by status.", "status")
 	descOverdue  = describe("treasury_disbursement_overdue", "Disbursements that are due by time and not executed yet.")

@@ -29,8 +29,9 @@ func Preset() Rules {
 
 // String explains the rules to people.
 func (r Rules) String() string {
-	return fmt.Sprintf("After each epoch, the governor compares what was measured in %s with the same time before. The newer one ends %s before the epoch does, "+
-		"when all of it is settled. A market is steady after %s in a row in which price, margin and the share of accepted readings changed by no more than %s, and no longer steady after %s with a change.",
+	return fmt.Sprintf("After each epoch, the governor compares two consecutive periods of %s. It skips the last %s, whose readings may not be settled yet. "+
+		"It compares the price, the providers' margin and the share of readings that were credited. "+
+		"A market is steady after %s in a row in which none of them changed by more than %s. It is no longer steady after %s in a row with such a change.",
 		phrase.Duration(r.WindowMs), phrase.Duration(r.LagMs), phrase.Count(uint64(r.Enter), "epoch"), phrase.Percent(uint64(r.Tolerance)), phrase.Count(uint64(r.Exit), "epoch"))
 }
 

@@ -26,7 +26,7 @@ func treasuryDebitCommand() *cli.Command {
 	return &cli.Command{
 		Name: "debit", Usage: "record a bank fee or another loss from the bank account",
 		Description: `Debits an account without a transfer. If its balance is too low, the account owes the amount and
-is debited as soon as it has the money. "treasury reconcile" prints this command for each fee on
+is debited as soon as it has the money. "treasury record-statement" books the fees on
 a statement. For a wrong deposit use "deposit reverse". A reference is refused before you sign if
 it was used before, or if a posted or delayed command has it.
 

@@ -21,9 +21,10 @@ amount, --post reports that and succeeds.
    tallyvault deposit --account payer/grid --amount 1500.00 --reference "bank 2025-17" \
       --key ann.key --genesis genesis.json --post
 
---statement records all payments whose text names an account, such as payer/grid, with the
-amounts that the bank booked. You confirm them together. A row that needs a decision is listed
-with the reason and the next step, and the exit status is 1. To preview the result, pass --check.
+For a bank statement, use "treasury record-statement". Before protocol version 4, --statement
+records all payments whose text names an account, such as payer/grid, with the amounts that the
+bank booked. You confirm them together. A row that needs a decision is listed with the reason and
+the next step, and the exit status is 1. To preview the result, pass --check.
 
    tallyvault deposit --statement statement.xml --key ann.key --genesis genesis.json --post
 

@@ -17,7 +17,8 @@ func recordPayoutCommand() *cli.Command {
 		Description: `Reads a bank statement or a payment status report (pain.002). It matches the transfers by their
 references and compares the amounts. Before you sign, it lists every movement and how it will be
 recorded. If one needs a decision, the exit status is 1. That includes an unexplained credit with
-the amount of a transfer, and a transfer that the bank holds.
+the amount of a transfer, and a transfer that the bank holds. From protocol version 4 on, record
+statements with "treasury record-statement" instead.
 
    tallyvault treasury record-payout --statement statement.xml --key ann.key --post
 
