@@ -127,7 +127,7 @@ func (r *reviewer) newSeries(c seriesChange) {
 		r.add(Warning, "%s", NoOracle(c.id()))
 	} else {
 		oracles := words.Each(m.Oracles, func(o api.OracleWeight) string { return quoted.Name(o.Oracle) })
-		r.add(Note, "From then on, %s must deliver prices ahead of time: tallyvault oracle prices FILE --market %s", phrase.List(oracles, "and"), phrase.Quote(c.id()))
+		r.add(Note, "From then on, %s must deliver prices ahead of time: tallyvault oracle prices FILE --market %s --key ORACLE.key", phrase.List(oracles, "and"), phrase.Quote(c.id()))
 		r.add(Note, "No node shows the policies of their agents. Ask them: a max_staleness below %s rejects readings that have waited, which leaves gaps.", span.Exact(m.MaxReadingAgeMs))
 	}
 	if power, isEnergy := unit.Power(m.Unit, "MWh"); isEnergy && power != 0 {
