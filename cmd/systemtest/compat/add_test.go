@@ -24,6 +24,7 @@ const (
 	clientPorts  = 25140
 	upgradePorts = 25160
 	claimPorts   = 25180
+	payRunPorts  = 25200
 )
 
 // TestReleasedFilesAreAdded writes the files that a release lacks, with its own program and sources. It replaces

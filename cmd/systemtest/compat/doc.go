@@ -17,6 +17,8 @@
 //     claim. That release's gateways, proofs, verifier and books go on. (claims_test.go)
 //   - TestUpgradeKeepsRecordedStatements gives today's program the rows of a bank that this release recorded
 //     under derived references. (statements_test.go)
+//   - TestUpgradeDuringAPayRun upgrades a committee of the last release with rules 3 under load, activates rules 4 and
+//     finishes the pay runs that this release has begun. Its CLI then pays a further withdrawal. (payrun_test.go)
 //   - TestUpgradeToAWeekOfPrices upgrades a committee of the last release with rules 3, and pays a week of a price series
 //     through a rolling restart and a recovery. That release's agents, gateways and verifier go on. TestWeekOfPrices is
 //     the same week with today's programs. (prices_test.go, pricesite_test.go, priceplan_test.go)
@@ -26,5 +28,5 @@
 // files_test.go, and the directory scripts)
 //
 // A genesis names its addresses for good, so the stored nodes listen on fixed ports of 127.0.0.1:
-// 24701 to 24713, and 25101 to 25199. All keys in the stored data are for these tests only.
+// 24701 to 24713, and 25101 to 25219. All keys in the stored data are for these tests only.
 package compat
