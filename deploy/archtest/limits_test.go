@@ -14,7 +14,11 @@ import (
 	"time"
 )
 
-const limitsPage = "docs/limits.md"
+const (
+	limitsPage = "docs/limits.md"
+	// limitSources names the constants of each row, which users do not need.
+	limitSources = "deploy/archtest/testdata/limits.txt"
+)
 
 // internalGroup is a set of limits that the page leaves out for one reason. Each word of names is a package
 // with those below it (cmd/internal/lab/...), or a constant (cluster.maxBatch).
@@ -67,7 +71,18 @@ func TestLimitsPageStatesTheConstants(t *testing.T) {
 	fset := token.NewFileSet()
 	all := sources(t, fset)
 	known := slices.Concat(constants(t, fset, all), literalLimits(all), probedLimits())
-	report(t, checkLimits(readLimitsPage(t), known, internalLimits))
+	report(t, checkLimits(readLimitsPage(t), parseLimitSources(readFile(t, limitSources)), known, internalLimits))
+}
+
+// parseLimitSources returns the names of constants, by the first cell of their row.
+func parseLimitSources(text string) map[string][]string {
+	names := map[string][]string{}
+	for line := range strings.Lines(text) {
+		if what, list, isRow := strings.Cut(line, " | "); isRow {
+			names[what] = strings.Fields(list)
+		}
+	}
+	return names
 }
 
 func readLimitsPage(t *testing.T) string {
@@ -81,15 +96,15 @@ func readLimitsPage(t *testing.T) string {
 
 // checkLimits compares all tables that have the columns of limitsHeader with the source, and finds the limits
 // that they lack.
-func checkLimits(page string, known []number, internal []internalGroup) (broken []finding) {
-	const limitsHeader = "| what | limit | notes | source |"
+func checkLimits(page string, names map[string][]string, known []number, internal []internalGroup) (broken []finding) {
+	const limitsHeader = "| what | limit | notes |"
 	stated, inTable := map[string]bool{}, false
 	for i, line := range strings.Split(page, "\n") {
 		switch {
 		case !strings.HasPrefix(line, "|") || line == limitsHeader:
 			inTable = line == limitsHeader
 		case inTable && !strings.HasPrefix(line, "|---"):
-			for _, reason := range checkLimitRow(line, known, stated) {
+			for _, reason := range checkLimitRow(line, names, known, stated) {
 				broken = append(broken, finding{fmt.Sprintf("%s:%d", limitsPage, i+1), reason})
 			}
 		}
@@ -110,8 +125,8 @@ func checkLimits(page string, known []number, internal []internalGroup) (broken 
 	}
 	for _, n := range known {
 		if n.limit && !stated[n.pkg+"."+n.name] {
-			broken = append(broken, finding{n.pkg, fmt.Sprintf("the limit %s is missing: give it a row in %s; if no user can meet it, add it to "+
-				"a group of internalLimits in deploy/archtest/limits_test.go", n.short(), limitsPage)})
+			broken = append(broken, finding{n.pkg, fmt.Sprintf("the limit %s is missing: give it a row in %s and in %s; if no user can meet it, add it to "+
+				"a group of internalLimits in deploy/archtest/limits_test.go", n.short(), limitsPage, limitSources)})
 		}
 	}
 	return broken
@@ -130,17 +145,20 @@ var (
 
 const day = 24 * time.Hour
 
-// checkLimitRow compares the values in the column "limit" with the names in the column "source", in their order.
-// A name without a package has that of the name before it. The function adds all names to stated.
-func checkLimitRow(line string, known []number, stated map[string]bool) (reasons []string) {
+// checkLimitRow compares the values in the column "limit" with the row's constants, in their order.
+// The function adds all of them to stated.
+func checkLimitRow(line string, names map[string][]string, known []number, stated map[string]bool) (reasons []string) {
 	cells := strings.Split(line, "|")
-	if len(cells) != 6 {
-		return []string{"write the row with four cells: what, limit, notes and source"}
+	if len(cells) != 5 {
+		return []string{"write the row with three cells: what, limit and notes"}
+	}
+	what := strings.TrimSpace(cells[1])
+	if len(names[what]) == 0 {
+		return []string{fmt.Sprintf("%s has no line for %q", limitSources, what)}
 	}
 	var wanted []number // with one value each
 	pkg := ""
-	for _, name := range quoted.FindAllString(cells[4], -1) {
-		name = strings.Trim(name, "`")
+	for _, name := range names[what] {
 		if before, rest, has := strings.Cut(name, "."); has && before == strings.ToLower(before) {
 			pkg, name = before, rest
 		}
@@ -214,9 +232,10 @@ func TestFaultsOfLimitsPageAreNoticed(t *testing.T) {
 		{pkg: "b", file: parse(t, fset, "b.go", `package b; const Block = 32 << 10`)},
 		{pkg: "b", test: true, file: parse(t, fset, "b_test.go", `package b; const maxTries = 3`)},
 	})
-	const page = "| what | limit | notes | source |\n|---|---|---|---|\n" +
-		"| body | 64 KiB | status 413 | `a.maxBody` |\n" +
-		"| times | 14 days; `x1` 5 min | | `a.MaxAgeMs`, `linkLife` |\n"
+	const page = "| what | limit | notes |\n|---|---|---|\n" +
+		"| body | 64 KiB | status 413 |\n" +
+		"| times | 14 days; `x1` 5 min | |\n"
+	const names = "body | a.maxBody\ntimes | a.MaxAgeMs linkLife\n"
 	for _, c := range []struct {
 		name, old, new, internal string
 		want                     []string
@@ -232,12 +251,14 @@ func TestFaultsOfLimitsPageAreNoticed(t *testing.T) {
 		{"a value without a constant", "64 KiB", "64 KiB, 8 lines", "a.maxCache", []string{"has 2 values, and its source 1"}},
 		{"an unknown constant", "a.maxBody", "a.maxBytes", "a.maxCache", []string{"0 constants a.maxBytes", "a.maxBody is missing"}},
 		{"a constant without a value", "a.maxBody", "a.maxCache", "a.maxBody", []string{"a.maxCache is unknown"}},
-		{"a lost cell", "| status 413 ", "", "a.maxCache", []string{"four cells", "a.maxBody is missing"}},
+		{"a lost cell", "| status 413 ", "", "a.maxCache", []string{"three cells", "a.maxBody is missing"}},
+		{"a renamed row", "| body |", "| request |", "a.maxCache", []string{`no line for "request"`, "a.maxBody is missing"}},
 		{"a missing limit", "", "", "", []string{"x/a: the limit a.maxCache is missing"}},
 		{"a needless exception", "", "", "a.maxCache a.maxBody a.maxGone", []string{"a.maxBody is no limit, or is on the page", "a.maxGone"}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			expect(t, checkLimits(strings.Replace(page, c.old, c.new, 1), known, []internalGroup{{"a test", c.internal}}), c.want...)
+			changed := func(text string) string { return strings.Replace(text, c.old, c.new, 1) }
+			expect(t, checkLimits(changed(page), parseLimitSources(changed(names)), known, []internalGroup{{"a test", c.internal}}), c.want...)
 		})
 	}
 }

@@ -120,7 +120,7 @@ func (p panel) runbook() string {
 const mapHead = `# Conditions, alerts and dashboards
 
 ` + "`tallyvault status`" + ` asks all nodes, and lists the raised conditions that your key
-may read, each with the OBJECT for the commands below.
+may read, each with the first command to run.
 
 The metric ` + "`tallyvault_condition{condition=\"NAME\"}`" + ` counts the objects with a
 condition, and the first panel of every dashboard shows it. Scrape every node if
@@ -146,7 +146,7 @@ related metric if a dashboard shows one.
 
 ` + mapColumns
 
-const mapColumns = "| condition | raised when | who acts | first command | see |\n|---|---|---|---|---|\n"
+const mapColumns = "| condition | raised when | who acts | see |\n|---|---|---|---|\n"
 
 const clientsHead = `
 ## Conditions of the CLI
@@ -266,8 +266,7 @@ func mapRow(row conditions.Row, shown string, names ...string) string {
 	for _, name := range names {
 		anchors = append(anchors, fmt.Sprintf("<a id=%q></a>`%s`", name, name))
 	}
-	return fmt.Sprintf("| %s | %s | %s | `%s` | %s%s |\n",
-		strings.Join(anchors, ", "), row.Threshold, row.Actor, row.Command, pageLink(row.Runbook), shown)
+	return fmt.Sprintf("| %s | %s | %s | %s%s |\n", strings.Join(anchors, ", "), row.Threshold, row.Actor, pageLink(row.Runbook), shown)
 }
 
 // pageLink returns a link to a runbook or one of its sections, with the name of the page as its text.

@@ -16,7 +16,7 @@ groups:
         keep_firing_for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.node }}: Are the clocks right? The node's clock is far ahead of the committee's time, which has stood for 20 s."
+          summary: "{{ $labels.node }}: Are the clocks right? The node's clock is far ahead, and the committee's time has not advanced for 20 s."
           who_can_act: "its operator"
           next_step: "timedatectl"
           runbook: "runbooks/clock.md#the-time-is-doubted"
@@ -43,7 +43,7 @@ groups:
         keep_firing_for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "Are readings settled? Readings expire without a quorum, or wait for it for a quarter of their time and are in no claim."
+          summary: "Are readings settled? Readings have waited for an oracle quorum for a quarter of their time; not for claims."
           who_can_act: "the oracles"
           next_step: "tallyvault status"
           runbook: "runbooks/energy-stalled.md"
@@ -205,7 +205,7 @@ groups:
         keep_firing_for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "Do the oracles agree? More than a tenth of the oracle's votes of the last hour, and at least five, were outvoted."
+          summary: "Do the oracles agree? More than a tenth of the oracle's votes of this and the previous hour, and at least five, were outvoted."
           who_can_act: "the oracle, and the admins, who set weights"
           next_step: "tallyvault status"
           runbook: "runbooks/energy-stalled.md#an-oracle-is-outvoted"
@@ -223,7 +223,7 @@ groups:
         keep_firing_for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "Will readings have a price? A market's price series ends within six hours."
+          summary: "Will readings have a price? A market's price series ends within six hours, or has ended while no reading is due."
           who_can_act: "the oracles, or the admins"
           next_step: "tallyvault status"
           runbook: "runbooks/prices.md#prices-are-late"
@@ -268,7 +268,7 @@ groups:
         keep_firing_for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "Do I pay for a device's past? A meter's first reading is above its start by more than its capacity allows since then, or in a day, and the money is not released yet; not for claims."
+          summary: "Do I pay for a device's past? A meter's first reading exceeds its start value by more than its capacity allows (for a day at most), and the money is not released yet; not for claims."
           who_can_act: "the payer, or the admins"
           next_step: "tallyvault dispute open --help"
           runbook: "runbooks/energy-stalled.md#a-start-is-too-low"
@@ -295,7 +295,7 @@ groups:
         keep_firing_for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "Are all meters reporting? Four readings in a row are missing, unless they wait for prices, or oracles have seven days or more to vote."
+          summary: "Are all meters reporting? Four readings in a row are missing, unless they wait for prices, or oracles have seven days or more to vote; not for retired meters or suspended providers."
           who_can_act: "the provider"
           next_step: "tallyvault status"
           runbook: "runbooks/energy-stalled.md#a-meter-is-silent"
@@ -421,7 +421,7 @@ groups:
         keep_firing_for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "Is every line of the bank booked? A recorded line of a bank statement is undecided; a debit holds back the transfers that it may be."
+          summary: "Is every line of the bank booked? A recorded line of a bank statement is undecided; a debit holds back the transfers that it may have paid."
           who_can_act: "the admins"
           next_step: "tallyvault treasury record-statement --post"
           runbook: "runbooks/treasury.md#a-line-is-undecided"
@@ -529,7 +529,7 @@ groups:
         keep_firing_for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.node }}: Do the nodes take snapshots? A snapshot cannot be written, read or received, or has been due for five minutes."
+          summary: "{{ $labels.node }}: Do the nodes take snapshots? A snapshot cannot be written, read or received, or has been due for ten snapshot intervals."
           who_can_act: "its operator"
           next_step: "tallyvault status"
           runbook: "runbooks/node-down.md#snapshots-fail"
@@ -556,7 +556,7 @@ groups:
         keep_firing_for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "Do all nodes run the same release? The nodes run more than one version."
+          summary: "Do all nodes run the same release? The nodes run more than one release."
           who_can_act: "the operators"
           next_step: "tallyvault status"
           runbook: "runbooks/upgrade.md"

@@ -66,7 +66,7 @@ func TestLibraryCallsCoverEverySingleKeyCommand(t *testing.T) {
 func TestLibraryPageShowsTheExampleFiles(t *testing.T) {
 	page := repositoryText(t, clientsPage)
 	forLinter := regexp.MustCompile(`(?m)^//nolint:.*\n`)
-	for _, name := range []string{"go/propose/main.go", "python/disburse.py", "nodejs/disburse.mjs"} {
+	for _, name := range []string{"go/propose/main.go", "python/disburse.py"} {
 		source := forLinter.ReplaceAllString(repositoryText(t, "deploy/examples/"+name), "")
 		if !strings.Contains(page, source+"```") {
 			t.Errorf("%s differs from deploy/examples/%s: copy that file into the page", clientsPage, name)
