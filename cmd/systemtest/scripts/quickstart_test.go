@@ -83,5 +83,13 @@ func TestSandboxOfTheREADMERuns(t *testing.T) {
 	t.Parallel()
 	r := newReader(t)
 	r.startSandbox("")
-	r.follow("README.md", "Try a sandbox")
+	r.follow("README.md", "Get and verify a receipt")
+}
+
+func TestIndependentOraclesRun(t *testing.T) {
+	t.Parallel()
+	r := newReader(t, "jq")
+	r.startSandbox("")
+	r.must(". tallyvault-dev/env")
+	r.follow("runbooks/independent-oracles.md")
 }
