@@ -5,15 +5,20 @@
 #   f        the node that g has replaced
 #   w        a node of another cluster, which is a required witness
 #
-# They follow the newest rules, and a provider still owes a correction of the first era.
+# They follow the newest rules, and the first era has left a correction that is owed, a taken transfer, an undecided line
+# of the bank and a price series with an open vote.
 WORLD=$(realpath "${1:?usage: eras.sh WORLD OUT}") OUT=$(realpath -m "${2:?usage: eras.sh WORLD OUT}")
 # shellcheck source-path=SCRIPTDIR
 . "$(dirname "$0")/lib.sh"
 # shellcheck source-path=SCRIPTDIR
 . "$SCRIPTS/corrections.sh"
+# shellcheck source-path=SCRIPTDIR
+. "$SCRIPTS/rules4.sh"
 resume "$WORLD"
 
 raise_rules
+bank_lines
+price_series
 corrections
 admins deposit --account treasury --amount 1.00 --reference "the end of the first era" --wait-final
 LAST=$(newest energy)
@@ -88,7 +93,7 @@ cp -a . "$SCRATCH/copy"
 cd "$SCRATCH/copy"
 for n in d e g; do serve $n; done
 await 120 tv accounts
-facts >"$SCRATCH/world/expected.json"
+facts "market prices show --market spot --from $(ago 300) --until $(ago 0)" {"meter list","oracle readings"}" --market spot" >"$SCRATCH/world/expected.json"
 stop d e g
 cd "$SCRATCH/world"
 store "$OUT"

@@ -6,6 +6,8 @@ WORLD=$(realpath "${1:?usage: journal.sh WORLD OUT}") OUT=$(realpath -m "${2:?us
 . "$(dirname "$0")/lib.sh"
 # shellcheck source-path=SCRIPTDIR
 . "$SCRIPTS/corrections.sh"
+# shellcheck source-path=SCRIPTDIR
+. "$SCRIPTS/rules4.sh"
 resume "$WORLD"
 
 step "people and keys"
@@ -86,6 +88,8 @@ admins witness set --none
 
 step "the newest rules"
 raise_rules
+bank_lines
+price_series
 corrections
 admins meter register --market energy --meter agreed-1 --provider sunny --payer city --capacity 50 --counts-from "48h ago"
 admins agreement set --payer city --provider sunny --market energy --from "$(ago 270)" --price 0.31 --ceiling 4.00

@@ -120,10 +120,10 @@ signed() {
 	admins sign "$SCRATCH/draft.json"
 }
 
-# raise_rules activates the newest rules, which must be rules 3: later ones need their own commands in these scripts.
+# raise_rules activates the newest rules, which must be rules 4: later ones need their own commands in these scripts.
 raise_rules() {
 	await 120 admins rules raise --newest
-	await 120 says '"active": 3' tv rules show --json
+	await 120 says '"active": 4' tv rules show --json
 }
 
 # reading MARKET METER REGISTER MINUTES [KEY]
@@ -179,7 +179,6 @@ has_stage() { tv claim show "grant/sola/$1" --json | jq -e --arg stage "$2" '(.s
 bank_statement() { awk -F, -v day="$(date +%F)" 'NR == 1 { print "Date,Reference,Amount" } NR > 1 { print day "," $1 ",-" $2 }' "$1"; }
 
 # facts [QUESTION...] prints the answers of the running nodes, by question.
-# shellcheck disable=SC2120 # most scripts have no further question
 facts() {
 	local question
 	for question in accounts {key,provider,payer,oracle,admin,auditor,meter,market}" list" "asset show" \
