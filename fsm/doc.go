@@ -345,8 +345,9 @@
 //     4 KiB if it has a short text such as a reason, an address or a reference. Only
 //     commands with lists or long texts (submit_readings, attest, propose, amend,
 //     register_meters, set_house, set_treasury, payout, record_payout, add_nodes, set_witnesses,
-//     set_agreement, set_meters, recall and correct) may fill a frame of 60 KiB. A longer payload
-//     is malformed, and so is one above 4 KiB with more than three quarters of white space.
+//     set_agreement, set_meters, recall, correct and the four commands of rules 4) may fill a
+//     frame of 60 KiB. A longer payload is malformed, and so is one above 4 KiB with more than
+//     three quarters of white space.
 //
 // # Snapshots
 //

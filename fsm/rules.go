@@ -18,7 +18,7 @@ type RulesVersion struct {
 // rulesTable lists all rules that this program knows, with consecutive numbers. Nothing else
 // defines the content of a number: new commands are in its row, and each changed behaviour is a
 // constant beside the table, which the changed code compares with state.rules. Everything else
-// belongs to the first row. A released row is frozen, and the first three are released: see deploy/journals.
+// belongs to the first row. A released row is frozen, and the first four are released: see deploy/journals.
 var rulesTable = append([]RulesVersion{
 	{Number: 1, Release: "v1.0.0"},
 	{Number: rules2, Release: "v1.1.0", commands: []Type{

@@ -71,7 +71,13 @@ func TestLimitsPageStatesTheConstants(t *testing.T) {
 	fset := token.NewFileSet()
 	all := sources(t, fset)
 	known := slices.Concat(constants(t, fset, all), literalLimits(all), probedLimits())
-	report(t, checkLimits(readLimitsPage(t), parseLimitSources(readFile(t, limitSources)), known, internalLimits))
+	page, names := readLimitsPage(t), parseLimitSources(readFile(t, limitSources))
+	report(t, checkLimits(page, names, known, internalLimits))
+	for what := range names {
+		if !strings.Contains(page, "| "+what+" |") {
+			t.Errorf("%s has a line for %q, which is no row of %s", limitSources, what, limitsPage)
+		}
+	}
 }
 
 // parseLimitSources returns the names of constants, by the first cell of their row.
@@ -79,7 +85,7 @@ func parseLimitSources(text string) map[string][]string {
 	names := map[string][]string{}
 	for line := range strings.Lines(text) {
 		if what, list, isRow := strings.Cut(line, " | "); isRow {
-			names[what] = strings.Fields(list)
+			names[what] = append(names[what], strings.Fields(list)...) // a repeated cell then has too many
 		}
 	}
 	return names

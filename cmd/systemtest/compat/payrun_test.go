@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/tallyvault/tallyvault/cmd/systemtest/rig"
+	"github.com/tallyvault/tallyvault/fsm"
 )
 
 // An upgradedPayer is the world of world.sh, with today's program and with those of the release that wrote it.
@@ -22,13 +23,13 @@ type upgradedPayer struct {
 }
 
 // A committee of the last release with rules 3 is upgraded under load, with a pay run in each of its stages. It
-// activates rules 4 and finishes them. The bank pays each withdrawal once, and the programs of the release go on working.
+// activates the newest rules and finishes them. The bank pays each withdrawal once, and the programs of the release go on working.
 func TestUpgradeDuringAPayRun(t *testing.T) {
 	t.Parallel()
 	p := openPayer(t)
 	nodes := []string{"a", "b", "c"}
 	running := p.old.startNodes(nodes)
-	p.old.raiseRulesTo(3)
+	raiseToNewest(p.old, 3)
 	load := startLoad(p.old)
 	load.awaitProgress()
 	approved, posted := p.beginPayRuns()
@@ -37,7 +38,7 @@ func TestUpgradeDuringAPayRun(t *testing.T) {
 		running[i] = p.upgrade(running[i], node)
 		load.awaitProgress()
 	}
-	p.raiseRulesTo(4)
+	raiseToNewest(p.world, fsm.NewestRules().Number)
 	load.awaitProgress()
 	p.finishPayRuns(approved, posted)
 	p.payWithTheRelease()
@@ -64,8 +65,8 @@ func openPayer(t *testing.T) upgradedPayer {
 	return upgradedPayer{&world{t, old.dir, toolset{program: rig.Program()}}, old}
 }
 
-// raiseRulesTo activates the newest rules of the world's program, and waits until each node follows them.
-func (w *world) raiseRulesTo(number int) {
+// raiseToNewest activates the newest rules of a program, which have this number. It waits until each node follows them.
+func raiseToNewest(w *world, number uint32) {
 	rig.Await(w.t, "the decision for the newest rules", func() error {
 		_, err := output(w.command(w.tv("rules raise --newest" + admins)))
 		return err
@@ -108,7 +109,10 @@ func (p upgradedPayer) finishPayRuns(approved, posted payRun) {
 	p.run(p.tv("command approve --key keys/ben.key --yes", posted.command))
 	p.run(p.tv("treasury payouts --format sepa --key keys/ann.key --yes --out 2.xml --again", approved.file))
 	p.run(p.tv("treasury payouts --format sepa --key keys/ben.key --yes --out 3.xml --again", posted.file))
-	p.refuses(p.tv("treasury payouts --format sepa --key keys/ben.key --yes --out twice.xml --again", approved.file), "ann")
+	p.refuses(p.tv("treasury payouts --format sepa --key keys/ben.key --yes --out twice.xml --again", approved.file), "--take-from ann")
+	if exists(p.path("twice.xml")) {
+		p.t.Error("a second admin got a file with transfers that are taken")
+	}
 
 	p.writeStatement("bank.csv", []string{"2.00", "3.00", "4.00"}, "1.xml", "2.xml", "3.xml")
 	p.run(p.tv("treasury record-statement bank.csv" + admins))

@@ -26,9 +26,9 @@ func treasuryDebitCommand() *cli.Command {
 	return &cli.Command{
 		Name: "debit", Usage: "record a bank fee or another loss from the bank account",
 		Description: `Debits an account without a transfer. If its balance is too low, the account owes the amount and
-is debited as soon as it has the money. "treasury record-statement" books the fees on
-a statement. For a wrong deposit use "deposit reverse". A reference is refused before you sign if
-it was used before, or if a posted or delayed command has it.
+is debited as soon as it has the money. From protocol version 4 on, "treasury record-statement"
+books the fees on a statement. For a wrong deposit use "deposit reverse". A reference is refused
+before you sign if it was used before, or if a posted or delayed command has it.
 
    tallyvault treasury debit --account treasury --amount 4.90 --reference "debit 2026-12-31 4.90" \
       --note "bank fee" --key ann.key --genesis genesis.json --post` + signing.ThresholdHelp,

@@ -42,7 +42,7 @@ oracles, and a vote does not name its source.
 
 The rows ` + "`providers`" + `, ` + "`markets`" + `, ` + "`economics`" + ` and ` + "`governor`" + ` do not apply while
 no market has a meter. They count as green until then, so run the check again
-before the first meter earns money.
+before the first meter earns money. In ` + "`providers`" + `, "accepted" means logged.
 
 A single node can be Byzantine. A figure that all nodes share therefore needs
 responses from a majority, and the worst response counts. A node counts as a
