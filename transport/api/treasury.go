@@ -327,6 +327,12 @@ func (w Withdrawal) TakeClause() string {
 	return fmt.Sprintf("taken by %s in %+q", w.TakenBy, w.Document)
 }
 
+// MayPrecede reports whether the withdrawal may have reached its state before an activation. The list is the
+// response to about="protocol N"; if it is empty, that cannot be excluded.
+func (w Withdrawal) MayPrecede(activation Receipts) bool {
+	return len(activation.Receipts) == 0 || w.Changed.At <= activation.Receipts[0].At
+}
+
 // StateOwed is the state of a lost payout that has no withdrawal yet.
 const StateOwed = "owed"
 

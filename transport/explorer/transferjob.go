@@ -198,7 +198,7 @@ func (v *visit) doubtOfTake(w api.Withdrawal) string {
 		return ask + "this cluster records no takes before protocol version 4."
 	}
 	found, _ := try(v, api.GetReceiptList, stale("about", "protocol "+decimalText(waiting.RulesWithLines))) // a failed read keeps the warning
-	if len(found.Receipts) == 0 || w.Changed.At <= found.Receipts[0].At {
+	if w.MayPrecede(found) {
 		return ask + "the payout may be older than protocol version 4."
 	}
 	return ""

@@ -159,7 +159,7 @@ var rows = map[fsm.Type]row{
 		cautions: checks{(*reviewer).uncoveredWithdrawals, (*reviewer).sameWithdrawals, (*reviewer).withdrawnClaim},
 	},
 	fsm.TypeCancelWithdrawal: byID,
-	fsm.TypeTakeTransfers:    {guard: (*reviewer).guardTakes, cautions: checks{(*reviewer).takeOvers}, cautionsSender: true},
+	fsm.TypeTakeTransfers:    {guard: (*reviewer).guardTakes, cautions: checks{(*reviewer).takeOvers, (*reviewer).olderThanTakes}, cautionsSender: true},
 	fsm.TypeRecordPayout:     {cautions: checks{(*reviewer).droppedCorrections, (*reviewer).failedResults}},
 	fsm.TypeRecordStatement: {
 		doubts: (*reviewer).unbookedLines, unread: unreadBooks,

@@ -2,6 +2,7 @@ package review
 
 import (
 	"context"
+	"fmt"
 	"net/url"
 	"slices"
 
@@ -114,6 +115,25 @@ func (r *reviewer) takeOvers(ctx context.Context) error {
 	return err
 }
 
+// olderThanTakes names the transfers that got their references before the cluster recorded takes. Another admin can
+// have a file with them, although they are not taken.
+func (r *reviewer) olderThanTakes(ctx context.Context) error {
+	list, err := r.withdrawalsToTake(ctx)
+	if list = slices.DeleteFunc(list, func(w api.Withdrawal) bool { return !w.NotTaken }); err != nil || len(list) == 0 {
+		return err
+	}
+	version := words.RulesNeeded(&fsm.TakeTransfers{})
+	activation, err := client.Read(ctx, r.Node, api.GetReceiptList, url.Values{"about": {fmt.Sprint("protocol ", version)}})
+	if err != nil {
+		return err
+	}
+	if list = slices.DeleteFunc(list, func(w api.Withdrawal) bool { return !w.MayPrecede(activation) }); len(list) > 0 {
+		r.add(Caution, "%s may be older than protocol version %d, so another admin can have a file or list without a take. "+
+			"Ask the other admins before you give this to the bank, or the money may be PAID TWICE.%s", transferWords(list), version, r.atStakeIn(list))
+	}
+	return nil
+}
+
 // failedResults is [reviewer.failedAfterTake] for record_payout.
 func (r *reviewer) failedResults(ctx context.Context) error {
 	var failed [][32]byte
@@ -146,11 +166,14 @@ func takeOf(w api.Withdrawal) fsm.Take { return fsm.Take{By: w.TakenBy, Document
 
 // takenWords describes transfers that have one take.
 func takenWords(group []api.Withdrawal) string {
-	transfers := phrase.Count(uint64(len(group)), "transfer")
-	if len(group) == 1 {
-		transfers = "the transfer " + quoted.Text(group[0].Reference)
+	return transferWords(group) + ", " + group[0].TakeClause()
+}
+
+func transferWords(list []api.Withdrawal) string {
+	if len(list) == 1 {
+		return "the transfer " + quoted.Text(list[0].Reference)
 	}
-	return transfers + ", " + group[0].TakeClause()
+	return phrase.Count(uint64(len(list)), "transfer")
 }
 
 func (r *reviewer) atStakeIn(list []api.Withdrawal) string {

@@ -107,7 +107,7 @@ func (w *world) withdraw(amount string) {
 // finishPayRuns writes the two missing files with today's program, and records the statement of all three.
 func (p upgradedPayer) finishPayRuns(approved, posted payRun) {
 	p.run(p.tv("command approve --key keys/ben.key --yes", posted.command))
-	p.run(p.tv("treasury payouts --format sepa --key keys/ann.key --yes --out 2.xml --again", approved.file))
+	p.expect("may be older than protocol version 4", p.tv("treasury payouts --format sepa --key keys/ann.key --yes --out 2.xml --again", approved.file))
 	p.run(p.tv("treasury payouts --format sepa --key keys/ben.key --yes --out 3.xml --again", posted.file))
 	p.refuses(p.tv("treasury payouts --format sepa --key keys/ben.key --yes --out twice.xml --again", approved.file), "--take-from ann")
 	if exists(p.path("twice.xml")) {
