@@ -68,7 +68,7 @@ func evidence(r oracle.Reputation) int64 {
 // Gauges of the limits that admins set: agreements and budgets. They are in the order of [usage.export].
 var (
 	agreementGauges = []*prometheus.Desc{
-		describe("energy_agreement_used_amount", "Gross that is settled or credited under an agreement, less refunds. For other, the sum.", "payer", "provider"),
+		describe("energy_agreement_used_amount", "Gross that is credited under an agreement, less refunds and corrections. For other, the sum.", "payer", "provider"),
 		describe("energy_agreement_ceiling_amount", "Ceiling of an agreement; 0 without one. For other, the sum.", "payer", "provider"),
 		describe("energy_agreement_used_ratio", "Used share of the ceiling; 0 without one. For other, the highest.", "payer", "provider"),
 		describe("energy_agreement_waiting_amount", "Price of the units that wait for room below the ceiling. For other, the sum.", "payer", "provider"),

@@ -141,7 +141,8 @@ dashboards.
 ## Conditions
 
 "Not for claims" means that the condition skips meters whose readings are paid
-through [claims](fund.md). The last column links to the runbook, and names a
+through [claims](fund.md). For some causes, ` + "`status`" + ` names
+somebody else who can act. The last column links to the runbook, and names a
 related metric if a dashboard shows one.
 
 ` + mapColumns
