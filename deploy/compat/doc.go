@@ -15,7 +15,8 @@
 // From v1.2.0 on, the files were added before the release's last commit. The later commits changed nothing that is
 // stored or offered.
 //
-// Its journal is in deploy/journals. From v1.2.0 on, that journal and eras.tar.zst have corrections.
+// Its journal is in deploy/journals. From v1.2.0 on, that journal and eras.tar.zst have corrections, and from v1.4.0
+// on takes, lines of the bank and a price series.
 //
 // Only v1.2.0 has clients.diff, with the names in tallyvault_api.py and api.mjs. Later releases have them in surface.diff.
 //

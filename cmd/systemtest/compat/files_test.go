@@ -123,7 +123,7 @@ func TestSurfaceDiffLosesNothing(t *testing.T) {
 
 // A guard without its data would pass on nothing.
 func TestReleasesAreComplete(t *testing.T) {
-	expected := []string{needsMigration, "dbe36273", longJournal, "65fe5e51", "237af0df", "ff9df6f8"}
+	expected := []string{needsMigration, "dbe36273", longJournal, "65fe5e51", "237af0df", "ff9df6f8", "7f77fd8e"}
 	entries, err := os.ReadDir(releasesDir)
 	must(t, err)
 	for _, e := range entries {

@@ -70,7 +70,13 @@ func TestChangedJournalsAreNoticed(t *testing.T) {
 
 // A rule that no command in the journal reaches could change unnoticed.
 func TestFirstJournalHasEveryCommand(t *testing.T) {
-	firstWithTheirRules := map[string]fsm.Type{"dbe36273": fsm.TypeSetWitnesses, "93d27a25": fsm.TypeSetBudget, "237af0df": fsm.TypeCorrect}
+	// The values are the last tag of a command with one signature, and of one with several.
+	firstWithTheirRules := map[string]struct{ single, threshold fsm.Type }{
+		"dbe36273": {fsm.TypeAgree, fsm.TypeSetWitnesses},
+		"93d27a25": {fsm.TypeAgree, fsm.TypeSetBudget},
+		"237af0df": {fsm.TypeAgree, fsm.TypeCorrect},
+		"7f77fd8e": {fsm.TypeAttestPrices, fsm.TypeSetPrices},
+	}
 	for commit, last := range firstWithTheirRules {
 		j, err := journal.OpenReadOnly(filepath.Join(copyJournal(t, commit), "journal"))
 		must(t, err)
@@ -82,8 +88,8 @@ func TestFirstJournalHasEveryCommand(t *testing.T) {
 			return nil
 		}))
 		must(t, j.Close())
-		for tag := fsm.TypeSubmitReading; tag <= last; tag++ {
-			if exists := tag <= fsm.TypeAgree || tag >= fsm.TypeRegisterPrincipal; exists && !found[tag] {
+		for tag := fsm.TypeSubmitReading; tag <= last.threshold; tag++ {
+			if exists := tag <= last.single || tag >= fsm.TypeRegisterPrincipal; exists && !found[tag] {
 				t.Errorf("the journal of %s has no command %v", commit, tag)
 			}
 		}
