@@ -35,11 +35,6 @@ func (r *reviewer) describeActivations(raises []*fsm.RaiseRules, s api.Status, m
 		raise := fsm.Raise{Number: b.Rules, Release: b.Release, FromHeight: b.FromHeight}
 		nodes := sortNodes(raise, s, members)
 		r.nameStopping(raise, nodes)
-		// A new cluster activates all versions at once, and has no older programs.
-		if raise.Number == words.RulesNeeded(&fsm.TakeTransfers{}) && s.Rules.Active > fsm.OldestRules().Number {
-			r.add(Warning, "every admin needs a CLI of release %s or a newer one. An older CLI does not see who has taken a transfer, "+
-				"and writes it into a second file for the bank.", phrase.Escape(raise.Release))
-		}
 		if r.describeWait(raise, s, nodes) {
 			waits = true
 		}

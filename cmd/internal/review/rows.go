@@ -190,7 +190,7 @@ var rows = map[fsm.Type]row{
 	// The committee.
 	fsm.TypeReplaceNode: membership, fsm.TypeCancelReplacement: membership, fsm.TypeAddNodes: membership, fsm.TypeRemoveNodes: membership,
 	fsm.TypeSetWitnesses: {},
-	fsm.TypeRaiseRules:   {cautions: checks{(*reviewer).activations}, unread: unreadReleases, cause: (*reviewer).skippedRules, triesFirstOnly: true},
+	fsm.TypeRaiseRules:   {cautions: checks{(*reviewer).activations, (*reviewer).olderPrograms}, unread: unreadReleases, cause: (*reviewer).skippedRules, triesFirstOnly: true},
 }
 
 // of adapts a function for the payload of one command to a row.

@@ -115,6 +115,31 @@ func (r *reviewer) takeOvers(ctx context.Context) error {
 	return err
 }
 
+// olderPrograms warns at the activation of takes that an older CLI ignores them. A new cluster, which is at the first
+// protocol version and has no withdrawal, has no older programs.
+func (r *reviewer) olderPrograms(ctx context.Context) error {
+	raises := bodies[fsm.RaiseRules](r)
+	at := slices.IndexFunc(raises, func(b *fsm.RaiseRules) bool {
+		return b.Rules == words.RulesNeeded(&fsm.TakeTransfers{}) && b.Release != ""
+	})
+	if at < 0 {
+		return nil
+	}
+	status, _, err := r.readCommittee(ctx)
+	if err != nil || status.Rules.Active >= raises[at].Rules {
+		return err
+	}
+	if status.Rules.Active == fsm.OldestRules().Number {
+		first, err := client.Read(ctx, r.Node, api.GetWithdrawals, url.Values{"limit": {"1"}})
+		if err != nil || len(first.Withdrawals) == 0 {
+			return err
+		}
+	}
+	r.add(Warning, "every admin needs a CLI of release %s or a newer one. An older CLI does not see who has taken a transfer, "+
+		"and writes it into a second file for the bank.", phrase.Escape(raises[at].Release))
+	return nil
+}
+
 // olderThanTakes names the transfers that got their references before the cluster recorded takes. Another admin can
 // have a file with them, although they are not taken.
 func (r *reviewer) olderThanTakes(ctx context.Context) error {
@@ -123,10 +148,8 @@ func (r *reviewer) olderThanTakes(ctx context.Context) error {
 		return err
 	}
 	version := words.RulesNeeded(&fsm.TakeTransfers{})
-	activation, err := client.Read(ctx, r.Node, api.GetReceiptList, url.Values{"about": {fmt.Sprint("protocol ", version)}})
-	if err != nil {
-		return err
-	}
+	about := url.Values{"about": {fmt.Sprint("protocol ", version)}}
+	activation, _ := client.Read(ctx, r.Node, api.GetReceiptList, about) // a failed read keeps the caution
 	if list = slices.DeleteFunc(list, func(w api.Withdrawal) bool { return !w.MayPrecede(activation) }); len(list) > 0 {
 		r.add(Caution, "%s may be older than protocol version %d, so another admin can have a file or list without a take. "+
 			"Ask the other admins before you give this to the bank, or the money may be PAID TWICE.%s", transferWords(list), version, r.atStakeIn(list))
