@@ -179,6 +179,7 @@ has_stage() { tv claim show "grant/sola/$1" --json | jq -e --arg stage "$2" '(.s
 bank_statement() { awk -F, -v day="$(date +%F)" 'NR == 1 { print "Date,Reference,Amount" } NR > 1 { print day "," $1 ",-" $2 }' "$1"; }
 
 # facts [QUESTION...] prints the answers of the running nodes, by question.
+# shellcheck disable=SC2120 # most scripts have no further question
 facts() {
 	local question
 	for question in accounts {key,provider,payer,oracle,admin,auditor,meter,market}" list" "asset show" \

@@ -1,8 +1,8 @@
 # shellcheck shell=bash
 # The commands of rules 4 in the world of world.sh.
 
-# undecided COMMAND... runs a command that exits with status 1 because a line of the bank is undecided.
-undecided() { "$@" || (($? == 1)); }
+# record ARGUMENT... records lines of the bank. One stays undecided, so the exit status says nothing.
+record() { says 'accepted: record_statement' admins treasury record-statement "$@"; }
 
 # bank_lines pays two transfers, of which another admin has taken one over. It leaves a transfer that is taken, and a line
 # that is undecided.
@@ -17,9 +17,9 @@ bank_lines() {
 		bank_statement "$SCRATCH/second.csv"
 		printf "$today,%s\n" "payer/city,100.00" "Account fee,-1.50" "gift,20.00" "wrong file,30.00" "card,-0.70"
 	} >"$SCRATCH/bank.csv"
-	undecided admins treasury record-statement "$SCRATCH/bank.csv"
-	undecided admins treasury record-statement --decide "$today:+20.00=payer/city:5.00,provider/sunny" --void "$today:+30.00"
-	undecided admins treasury record-statement --reopen "$today:+20.00" --decide "$today:+20.00=treasury"
+	record "$SCRATCH/bank.csv"
+	record --decide "$today:+20.00=payer/city:5.00,provider/sunny" --void "$today:+30.00"
+	record --reopen "$today:+20.00" --decide "$today:+20.00=treasury"
 
 	withdraw city 7.00 "City Example"
 	admins treasury payouts --format sepa --out "$SCRATCH/third.xml"
