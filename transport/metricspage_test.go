@@ -26,8 +26,6 @@ help with a problem.
   count entries that a node replays or catches up on.
 - **Gauges** of the committee come from its state and receipts, so a restart
   does not change them.
-- **Units** are at the end of the name. An ` + "`_amount`" + ` is in minor units, and a
-  ` + "`_timestamp_seconds`" + ` is a Unix time.
 - **The labels ` + "`provider`" + `, ` + "`payer`" + ` and ` + "`destination`" + `** hide names behind the
   value ` + "`other`" + `. With ` + "`serve --provider-metrics`" + `, they name all budgets and
   [a limited number](limits.md#api) of providers and agreements. Anyone who can
@@ -63,7 +61,21 @@ milliseconds. A series with an empty label only initializes the metric to 0.`
 in the response describe them.`
 )
 
-// metricsPage lists metrics by section and name.
+// units have the ends of names that state a unit.
+var units = []struct{ end, unit string }{
+	{"_timestamp_seconds", "unix seconds"},
+	{"_seconds", "seconds"},
+	{"_seconds_total", "seconds"},
+	{"_bytes", "bytes"},
+	{"_bytes_total", "bytes"},
+	{"_ms", "milliseconds"},
+	{"_amount", "minor units"},
+	{"_block", "minor units"},
+	{"treasury_balance", "minor units"},
+	{"kwh_traded_total", "unit of the market"},
+}
+
+// metricsPage lists metrics by section and name. Programs read the first four columns, so these stay.
 func metricsPage(families []*dto.MetricFamily) string {
 	slices.SortFunc(families, func(a, b *dto.MetricFamily) int { return strings.Compare(a.GetName(), b.GetName()) })
 	tables := make([]strings.Builder, len(sections))
@@ -76,7 +88,13 @@ func metricsPage(families []*dto.MetricFamily) string {
 		for _, l := range f.GetMetric()[0].GetLabel() {
 			labels = append(labels, "`"+l.GetName()+"`")
 		}
-		cells := []string{"`" + f.GetName() + "`", strings.ToLower(f.GetType().String()), strings.Join(labels, ", ")}
+		unit := ""
+		for _, u := range units {
+			if unit == "" && strings.HasSuffix(f.GetName(), u.end) {
+				unit = u.unit
+			}
+		}
+		cells := []string{"`" + f.GetName() + "`", strings.ToLower(f.GetType().String()), unit, strings.Join(labels, ", ")}
 		if sections[section].library == "" {
 			cells = append(cells, strings.ReplaceAll(f.GetHelp(), "|", "\\|"))
 		}
@@ -85,9 +103,9 @@ func metricsPage(families []*dto.MetricFamily) string {
 	var page strings.Builder
 	page.WriteString(metricsIntroduction)
 	for i, s := range sections {
-		head := "| name | type | labels | meaning |\n|---|---|---|---|"
+		head := "| name | type | unit | labels | meaning |\n|---|---|---|---|---|"
 		if s.library != "" {
-			head = s.library + "\n\n| name | type | labels |\n|---|---|---|"
+			head = s.library + "\n\n| name | type | unit | labels |\n|---|---|---|---|"
 		}
 		fmt.Fprintf(&page, "\n## %s\n\n%s\n%s", s.title, head, tables[i].String())
 	}

@@ -173,7 +173,7 @@ func TestRenamedSchemaIsNoticed(t *testing.T) {
 func TestChangedMetricsAreNoticed(t *testing.T) {
 	expectBreaks(t,
 		metricSurface("| `a_total` | counter |  | `market`, `reason` | A. |\n| `b` | gauge | bytes |  | B. |\n| `go_threads` | gauge |  |  | C. |\n"),
-		metricSurface("| `a_total` | counter | `market` | A. |\n| `b` | counter |  |\n"),
+		metricSurface("| `a_total` | counter |  | `market` | A. |\n| `b` | counter | bytes |  | B. |\n"),
 		"metric a_total label reason", "metric b gauge")
 }
 

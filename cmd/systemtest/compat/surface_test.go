@@ -74,8 +74,7 @@ func runWith(t *testing.T, source, pkg string, files map[string]string) string {
 }
 
 var (
-	// metricRow matches name, type and labels. The pages of older releases have a unit before the labels.
-	metricRow   = regexp.MustCompile("(?m)^\\| `(\\w+)` \\| (\\w+) \\|(?:(?:[^|`\n]*\\|)?((?: `\\w+`,?)+) \\|)?")
+	metricRow   = regexp.MustCompile("(?m)^\\| `(\\w+)` \\| (\\w+) \\|[^|]*\\|([^|]*)\\|")
 	metricLabel = regexp.MustCompile("`(\\w+)`")
 )
 
