@@ -86,7 +86,7 @@
 //
 // Daily makes a past first, with a clock that jumps. It leaves each meter three settlements in their dispute window and 47
 // credited readings, and each agent a log of three days. The reading that all meters report at once completes the day.
-// SettleEvery after the start, all days are due together, and so is the release of the oldest settlements.
+// A little over SettleEvery after the start, all days are due together, and so is the release of the oldest settlements.
 //
 // # Protection against false figures
 //

@@ -32,9 +32,11 @@ func defaultLead(meters int) time.Duration {
 	return min(2*time.Minute+time.Duration(meters)*forEach, realInterval-time.Minute).Round(time.Second)
 }
 
-// dailyBlocks returns the batch interval of a fleet with a past. The readings of its last day take a jump of the clock each,
+// dailyBlocks returns the batch interval of a fleet with a past. The readings of its last day take a leap of the clock each,
 // and leave the lead until the settlements.
-func dailyBlocks(leadBlocks uint64) uint64 { return uint64(readingsADay)*jumpBlocks + leadBlocks }
+func dailyBlocks(leadBlocks uint64, allowanceMs uint32) uint64 {
+	return uint64(readingsADay)*leapBlocks(allowanceMs) + leadBlocks
+}
 
 // makePast registers the meters, and gives each the most that production keeps of it: three daily settlements in their
 // dispute window, and a day of credited readings. The nodes run in this process, with a clock that jumps.
@@ -80,7 +82,7 @@ func (r *fleetRun) passHalfHour(ctx context.Context, nodes *innerNodes, votes *p
 			return err
 		}
 	}
-	if err := nodes.jumpTo(ctx, at); err != nil || (!isFirst && !isLastDay) {
+	if err := nodes.leapTo(ctx, at, leapBlocks(r.Genesis.AllowanceMs)); err != nil || (!isFirst && !isLastDay) {
 		return err
 	}
 	if isFirst {

@@ -97,7 +97,7 @@ func (r *fleetRun) found() error {
 	market.BatchIntervalBlocks = g.EpochBlocks
 	if r.config.Daily {
 		g.CreatedAt = r.timeOf(-1).UnixMilli()
-		market.BatchIntervalBlocks = dailyBlocks(g.EpochBlocks)
+		market.BatchIntervalBlocks = dailyBlocks(g.EpochBlocks, g.AllowanceMs)
 		g.EpochBlocks = min(g.EpochBlocks, uint64(dailyEpoch.Milliseconds())/uint64(g.BlockMs))
 		market.DisputeWindowBlocks = heldDays * market.BatchIntervalBlocks
 	}

@@ -74,6 +74,21 @@ func (in *innerNodes) jumpTo(ctx context.Context, moment time.Time) error {
 	})
 }
 
+// leapBlocks returns the most blocks that a jump can take. If the leader happens to write an entry before the tick, that
+// entry counts the allowance first.
+func leapBlocks(allowanceMs uint32) uint64 { return jumpBlocks + uint64(allowanceMs)/1_000 }
+
+// leapTo jumps to a moment, and then moves the clock on until so many blocks have passed in all. So the heights do not
+// depend on the leader's entries during the jump.
+func (in *innerNodes) leapTo(ctx context.Context, moment time.Time, blocks uint64) error {
+	end := in.all[0].View().Height() + blocks
+	if err := in.jumpTo(ctx, moment); err != nil {
+		return err
+	}
+	rest := end - min(end, in.all[0].View().Height())
+	return in.jumpTo(ctx, moment.Add(time.Duration(rest)*time.Second))
+}
+
 // runUpTo moves the clock over some time before a moment, in steps that heights count in full.
 func (in *innerNodes) runUpTo(ctx context.Context, moment time.Time, length time.Duration) error {
 	for at := moment.Add(-length); at.Before(moment); at = at.Add(jumpBlocks * time.Second) {
