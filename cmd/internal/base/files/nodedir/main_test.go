@@ -1,0 +1,9 @@
+package nodedir
+
+import (
+	"testing"
+
+	"github.com/tallyvault/tallyvault/internal/testrun"
+)
+
+func TestMain(m *testing.M) { testrun.Isolated(m) }

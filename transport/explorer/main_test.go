@@ -1,0 +1,9 @@
+package explorer
+
+import (
+	"testing"
+
+	"github.com/tallyvault/tallyvault/internal/testrun"
+)
+
+func TestMain(m *testing.M) { testrun.Isolated(m) }
