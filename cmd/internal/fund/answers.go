@@ -17,6 +17,7 @@ type Answers struct {
 	Now         int64 // unix ms
 	Money       phrase.Money
 	Agreement   api.Agreement
+	Agreements  []api.Agreement // for plans that can have claims of several
 	Markets     []api.Market
 	Meters      map[string]api.Meter
 	Open        []api.Reading                 // the open readings, with the values that their providers signed

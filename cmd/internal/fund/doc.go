@@ -37,6 +37,7 @@
 //	readings.go            the readings of one meter, and their checks
 //	summary.go             the notes of Submit, and the months that a verdict closes
 //	verdict.go, votes.go   Sign and Approve
+//	earlierterms.go        a row that would get the terms of a returned month
 //	spread.go              the division of units over the prices of a month
 //	visitsheet.go          the columns of a sheet with samples
 //	visits.go, deduct.go   the verdicts that follow from visits, for drawn rows and for the others

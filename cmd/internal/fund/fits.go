@@ -69,11 +69,8 @@ func (w row) doubt() string {
 	if w.base.Refunded > 0 {
 		return fmt.Sprintf("it states no units, and may include %s that were refunded", w.quantity(uint64(w.base.Refunded)))
 	}
-	for _, e := range slices.Backward(w.Before) {
-		month, err := claim.ParseMonth(e.Month)
-		if err == nil && e.Event == api.ClaimReturned && month < w.claim.Month && w.base.MeasuredAt < month.End() {
-			return fmt.Sprintf("it states no units, and may include those of %s, which was returned", month)
-		}
+	if month := returnedBefore(w.ClaimRow, w.claim.Month, w.base); month != 0 {
+		return fmt.Sprintf("it states no units, and may include those of %s, which was returned", month)
 	}
 	return ""
 }

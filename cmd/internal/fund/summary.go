@@ -148,14 +148,10 @@ func (s *submission) countSkippedMonths(e *entry) {
 
 // noteClosedMonths names the unclaimed months that the verdicts on some rows of a claim close.
 func (b *ballot) noteClosedMonths(n claim.Name, signed []row) {
-	var lines []oracle.Line
-	if b.agreement.Name() == n.Pair() {
-		lines = words.LinesOf(b.agreement)
-	}
 	closes := closings{}
 	for _, w := range signed {
 		if m := b.meters[w.Meter]; m.Base != nil && w.cast.reason != api.Resubmit {
-			closes.add(lines, m, m.Base.MeasuredAt, n.Month)
+			closes.add(b.lines[n.Pair()], m, m.Base.MeasuredAt, n.Month)
 		}
 	}
 	for _, month := range closes.months() {

@@ -24,6 +24,7 @@ const Reasons = "not_found, not_working, duplicate, ineligible, no_evidence or s
 // Sign plans an oracle's votes from a sheet with [VerdictColumns], at most so many in one command.
 // It leaves out the rows that must be sent again. It needs the answers Money, Rows, and the Meters and Open of the rows
 // that wait for a verdict. Open may lack the readings of later months that have no vote, except for [RejectedInPart].
+// See [NeedsTerms] for further answers.
 func Sign(a Answers, sheet Sheet, s Sampled, voter string, most int) Plan[*fsm.Attest] {
 	b := newBallot(a, voter)
 	cells := sheet.visitCells(s.Deduct)
@@ -54,11 +55,12 @@ type verdict struct {
 // A ballot collects the votes of one oracle.
 type ballot struct {
 	Findings
-	voter     string
-	money     phrase.Money
-	agreement api.Agreement // of one claim, if it was read
-	meters    map[string]api.Meter
-	open      map[string][]api.Reading
+	voter   string
+	money   phrase.Money
+	lines   map[string][]oracle.Line // by pair, as far as they were read
+	markets []api.Market             // likewise
+	meters  map[string]api.Meter
+	open    map[string][]api.Reading
 
 	signed   []row                    // of all claims
 	readings []api.Reading            // to vote on
@@ -70,7 +72,7 @@ type ballot struct {
 
 func newBallot(a Answers, voter string) *ballot {
 	return &ballot{
-		voter: voter, money: a.Money, agreement: a.Agreement, meters: a.Meters, open: a.openByMeter(),
+		voter: voter, money: a.Money, lines: a.linesByPair(), markets: a.Markets, meters: a.Meters, open: a.openByMeter(),
 		rejects: map[string]bool{}, totals: map[string]fsm.Exclusion{}, limited: map[string]bool{}, drawn: map[string]bool{},
 	}
 }
@@ -306,6 +308,11 @@ func (b *ballot) add(w row, v verdict) bool {
 	}
 	if later := changedVerdict(w, v, open); later != 0 {
 		b.leave(w, "striking units out would change the verdict on %s, which has some of its votes. %s must first send that month again", later, w.claim.Provider)
+		return false
+	}
+	if month := b.underpaidAfter(w, open[0]); month != 0 && v.reason != api.Resubmit && w.accepts(v) > 0 {
+		b.leave(w, "it would be paid too little, on the terms of %s, which is returned. %s must first send that month again, with 0 if it has no units",
+			month, w.claim.Provider)
 		return false
 	}
 	if v.reason != api.Resubmit {

@@ -160,6 +160,14 @@ func (r *run) addVerified(a *fund.Answers) error {
 	)
 }
 
+// addTerms reads the agreements and the markets.
+func (r *run) addTerms(a *fund.Answers) error {
+	return together(
+		func() (err error) { a.Agreements, err = readAll(r, api.GetAgreements, nil); return err },
+		func() (err error) { a.Markets, err = readAll(r, api.GetMarkets, nil); return err },
+	)
+}
+
 // openReadings returns the open readings of some meters, as far as a filter selects them; it may be nil. The values are
 // those that the providers signed, and two nodes agree on them.
 func (r *run) openReadings(byMarket meterSet, filter url.Values) ([]api.Reading, error) {

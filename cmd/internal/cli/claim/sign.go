@@ -102,6 +102,11 @@ func (r *run) planVotes(a *fund.Answers, plan func() fund.Plan[*fsm.Attest]) (fu
 	if err := r.addVerified(a); err != nil {
 		return fund.Plan[*fsm.Attest]{}, err
 	}
+	if fund.NeedsTerms(*a) {
+		if err := r.addTerms(a); err != nil {
+			return fund.Plan[*fsm.Attest]{}, err
+		}
+	}
 	first := plan()
 	partial := meterSet{}
 	again := map[string]bool{}
