@@ -7,8 +7,8 @@ import (
 )
 
 // returnedZero has an open January of 40 kWh behind a returned December without units. The price changes between them.
-func returnedZero(t *testing.T, before, after uint64) *world {
-	w := newWorld(t, "vera")
+func returnedZero(t *testing.T, before, after uint64, others ...string) *world {
+	w := newWorld(t, append([]string{"vera"}, others...)...)
 	w.asAdmin(&fsm.SetAgreement{Payer: "grant", Provider: "sola", Version: 2, Lines: []fsm.AgreementLine{
 		{Market: "mwh", From: date("2027-12-01").UnixMilli(), Until: december.Month.End(), UnitPrice: &before},
 		{Market: "mwh", From: december.Month.End(), UnitPrice: &after},
@@ -36,10 +36,18 @@ func wantUnderpaid(t *testing.T, plan Plan[*fsm.Attest]) {
 func TestARowWaitsForACheaperReturnedMonth(t *testing.T) {
 	w := returnedZero(t, 10_000, 20_000)
 	wantUnderpaid(t, w.sign(january))
-	wantUnderpaid(t, w.sign(january, "e-1 Eligible=1 Reason=not_working"))
+	wantUnderpaid(t, w.sign(january, "e-1 Eligible=0 Reason=not_working"))
 	w.settleMonth(december, delivered, "e-1,0")
 	carryOut(w, "vera", w.sign(january))
 	w.wantUsed("800")
+}
+
+func TestASecondOracleWaitsForAReturnedMonth(t *testing.T) {
+	w := returnedZero(t, 10_000, 20_000, "officer")
+	older := w.answers()
+	older.Markets = nil // an older program reads no terms
+	carryOut(w, "vera", Sign(older, w.filled(january, VerdictColumns), Sampled{}, "vera", unlimited))
+	wantUnderpaid(t, w.approve(january))
 }
 
 func TestARowWaitsForAReturnedRehearsal(t *testing.T) {
@@ -60,7 +68,6 @@ func TestARowThatLosesNothingDoesNotWait(t *testing.T) {
 	}{
 		{"the same price", 10_000, 10_000, nil, "400"},
 		{"a price that fell", 20_000, 10_000, nil, "400"},
-		{"struck out", 10_000, 20_000, []string{"e-1 Eligible=0 Reason=not_found"}, "0"},
 		{"returned", 10_000, 20_000, []string{"e-1 Reason=resubmit"}, "0"},
 	} {
 		t.Run(c.name, func(t *testing.T) {

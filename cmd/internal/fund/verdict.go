@@ -310,9 +310,9 @@ func (b *ballot) add(w row, v verdict) bool {
 		b.leave(w, "striking units out would change the verdict on %s, which has some of its votes. %s must first send that month again", later, w.claim.Provider)
 		return false
 	}
-	if month := b.underpaidAfter(w, open[0]); month != 0 && v.reason != api.Resubmit && w.accepts(v) > 0 {
-		b.leave(w, "it would be paid too little, on the terms of %s, which is returned. %s must first send that month again, with 0 if it has no units",
-			month, w.claim.Provider)
+	if month := b.underpaidAfter(w, open[0]); month != 0 && v.reason != api.Resubmit { // a contest restores struck units on those terms too
+		b.leave(w, "it would be paid too little, on the terms of %s, which is returned. %s must first send that month again, with 0 if it has no units. "+
+			"If it is too old for that, the admins can raise the market's --max-reading-age", month, w.claim.Provider)
 		return false
 	}
 	if v.reason != api.Resubmit {
