@@ -124,6 +124,8 @@ func (t *track) beginFall(s sample) {
 	if t.newest.Register > before.Register {
 		before = t.newest
 	}
+	// Messages can arrive together, and followCluster drops a value that is not later than the last reading.
+	s.MeasuredAt = max(s.MeasuredAt, before.MeasuredAt+1)
 	t.fall = &fall{Before: before, Held: []sample{s}, High: s, Last: s}
 	t.changed = true
 }

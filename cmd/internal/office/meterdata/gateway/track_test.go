@@ -97,6 +97,28 @@ func TestTrack(t *testing.T) {
 	}
 }
 
+// A broker can deliver the last value of the old counter and the first of the new one in the same millisecond.
+func TestFallInTheMomentOfAReadingKeepsItsFirstValue(t *testing.T) {
+	for name, script := range map[string]string{
+		"a reading":                       "20=5010 20=0 30=900 40=950 base:20=5010",
+		"a value that becomes a reading":  "20=5010 27=5020 27=0 37=900 47=950 base:27=5020",
+		"a reading, and two lower values": "20=5010 20=40 20=0 30=900 40=950 base:20=5010",
+		"a clock that was set back":       "20=5010 19=0 30=900 40=950 base:20=5010",
+	} {
+		roof := newRoof()
+		play(roof, script)
+		first := roof.fall.Held[0]
+		if first.Register != 0 || first.MeasuredAt != roof.last.MeasuredAt+1 {
+			t.Errorf("%s: the exchange is at %v, want 0 just after %v", name, first, roof.last)
+			continue
+		}
+		roof.terms.Base = &api.Base{MeasuredAt: first.MeasuredAt}
+		if roof.followCluster(); roof.fall != nil || roof.last.Register != 950 {
+			t.Errorf("%s: after the exchange, the last reading is %v, want 950", name, roof.last)
+		}
+	}
+}
+
 func TestFallKeepsItsFirstAndNewestValues(t *testing.T) {
 	roof := newRoof()
 	for i := range maxHeld + 10 {
