@@ -60,6 +60,12 @@ func (b *ballot) underpaidAfter(w row, first api.Reading) claim.Month {
 	return 0
 }
 
+// leaveUnderpaid records a row that waits for a month of [ballot.underpaidAfter].
+func (b *ballot) leaveUnderpaid(w row, returned claim.Month) {
+	b.leave(w, "it would be paid too little, on the terms of %s, which is returned. %s must first send that month again, with 0 if it has no units. "+
+		"If it is too old for that, the admins can raise the market's --max-reading-age", returned, w.claim.Provider)
+}
+
 // wasCheaper reports whether the agreed price was lower at some time of a period than it is at a later instant.
 func wasCheaper(lines []oracle.Line, market api.Market, from, until, later int64) bool {
 	current, _ := oracle.LineAt(lines, market.Market, later)

@@ -50,6 +50,19 @@ func TestASecondOracleWaitsForAReturnedMonth(t *testing.T) {
 	wantUnderpaid(t, w.approve(january))
 }
 
+func TestARowThatWaitsStopsNoApproval(t *testing.T) {
+	w := returnedZero(t, 10_000, 20_000, "officer")
+	w.sendSheet(january, delivered, "e-2,10")
+	carryOut(w, "vera", w.sign(january))
+
+	approval := w.approve(january)
+	wantText(t, approval.Left, "e-1: it would be paid too little")
+	carryOut(w, "officer", approval)
+	if accepted := w.claim(january).Amounts.Accepted; accepted != "200" {
+		t.Errorf("%s cents are accepted", accepted)
+	}
+}
+
 func TestARowWaitsForAReturnedRehearsal(t *testing.T) {
 	w := returnedZero(t, 10_000, 10_000)
 	a := w.answers()

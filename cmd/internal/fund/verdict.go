@@ -205,9 +205,15 @@ func (b *ballot) repeatedVerdict(w row) (verdict, bool) {
 
 // lacksVerdict records a row that the verifier has not signed. It stops the others only if she could have.
 func (b *ballot) lacksVerdict(w row) {
-	if open := b.open[w.Meter]; len(open) > 0 && claim.MonthOf(open[0].MeasuredAt) < w.claim.Month {
-		b.leave(w, "no verifier has signed it yet, since %s must be decided first", claim.MonthOf(open[0].MeasuredAt))
-		return
+	if open := b.open[w.Meter]; len(open) > 0 {
+		if month := claim.MonthOf(open[0].MeasuredAt); month < w.claim.Month {
+			b.leave(w, "no verifier has signed it yet, since %s must be decided first", month)
+			return
+		}
+		if month := b.underpaidAfter(w, open[0]); month != 0 {
+			b.leaveUnderpaid(w, month)
+			return
+		}
 	}
 	b.Problem(0, "%s: no verifier has signed meter %s yet", w.claim, w.Meter)
 }
@@ -311,8 +317,7 @@ func (b *ballot) add(w row, v verdict) bool {
 		return false
 	}
 	if month := b.underpaidAfter(w, open[0]); month != 0 && v.reason != api.Resubmit { // a contest restores struck units on those terms too
-		b.leave(w, "it would be paid too little, on the terms of %s, which is returned. %s must first send that month again, with 0 if it has no units. "+
-			"If it is too old for that, the admins can raise the market's --max-reading-age", month, w.claim.Provider)
+		b.leaveUnderpaid(w, month)
 		return false
 	}
 	if v.reason != api.Resubmit {

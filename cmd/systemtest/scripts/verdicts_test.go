@@ -104,17 +104,20 @@ func TestAReturnedRowTakesItsLaterMonths(t *testing.T) {
 // The price doubles in a month without units, which is then returned. The next month must not get the old price.
 func TestNoVoteOnTheTermsOfAReturnedMonth(t *testing.T) {
 	t.Parallel()
-	f := smallFund(t, "", "--dispute-window 1h", "none")
+	f := smallFund(t, "--with-oracle officer", "--dispute-window 1h", "none")
 	nothing := "roof|" + monthAgo(2) + "-20|0"
-	f.sendAndFill(monthAgo(2), []string{nothing})
+	earlier := f.sendAndFill(monthAgo(2), []string{nothing})
 	later := f.sendAndFill(monthAgo(1), []string{"roof|" + monthAgo(1) + "-20|40"})
 	f.run("oracle attest --market mwh --from 1 --to 2 --reject 1 --reject 2 --key vera.key --yes")
 
 	f.expect(1, "claim sign v.csv --key vera.key --yes", "no vote is cast on 1 row", "paid too little, on the terms of "+monthAgo(2))
+	f.expect(1, "claim approve --key officer.key --yes "+later, "no vote is cast on 1 row", "paid too little")
 	f.write("in.csv", "Meter|Date|kWh", nothing)
 	f.run("claim submit in.csv --key sola.key --yes --month %s", monthAgo(2))
 	f.run("claim sign %s.csv --key vera.key --yes", monthAgo(2))
+	f.run("claim approve --key officer.key --yes %s", earlier)
 	f.run("claim sign v.csv --key vera.key --yes")
+	f.run("claim approve --key officer.key --yes %s", later)
 	if c := f.claim(later); c.Amounts.Accepted != "800" {
 		t.Errorf("the claim is %+v", c)
 	}
