@@ -150,7 +150,7 @@ func (h *history) finishVerdicts(n claim.Name) {
 		return // months are signed in order, and a sheet as a whole
 	}
 	for _, w := range rows {
-		if w.Stage == api.ClaimVerifying {
+		if w.Stage == api.ClaimVerifying && !h.waitsForAnOldMonth(n, w) {
 			h.fail("meter %s of %s cannot be decided: %s", w.Meter, n, jsonOf(w))
 		}
 	}
@@ -165,6 +165,17 @@ func (h *history) waitsForAnExpiry(n claim.Name, meter string) (waits bool) {
 		return false
 	})
 	return waits
+}
+
+// waitsForAnOldMonth reports whether a row follows a returned month with a lower price, which is too old to be sent again.
+// Signing it would pay too little, and these admins never raise the market's limit.
+func (h *history) waitsForAnOldMonth(n claim.Name, w api.ClaimRow) bool {
+	return slices.ContainsFunc(w.Before, func(e api.ClaimEvent) bool {
+		month := must(claim.ParseMonth(e.Month))
+		isTooOld := h.now.Sub(time.UnixMilli(month.End())) > oldestReading
+		wasCheaper := h.tariff.at((month-1).End()+1) < h.tariff.at(n.Month.End())
+		return e.Event == api.ClaimReturned && month < n.Month && isTooOld && wasCheaper
+	})
 }
 
 // finishPayments pays each claim as its next part.
