@@ -197,7 +197,12 @@ func (l *lookout) depositMuch() (leaf string) {
 // node's auditor reads the journal again.
 func (l *lookout) restartFalsified(n *node) {
 	l.t.Helper()
-	l.control("systemctl restart tallyvault", l.namesOf(n, ""))
+	l.control("systemctl stop tallyvault", l.namesOf(n, ""))
+	// The auditor would continue behind its saved books, which may include the deposit.
+	if err := os.RemoveAll(filepath.Join(n.Dir, "audited")); err != nil {
+		l.t.Fatal(err)
+	}
+	l.control("systemctl start tallyvault", l.namesOf(n, ""))
 	l.must("curl --fail --silent --retry 20 --retry-delay 1 --retry-connrefused http://" + n.Ops + "/livez")
 	files, err := filepath.Glob(filepath.Join(n.Dir, "journal/leaves/*.plain"))
 	for _, file := range files {
@@ -208,7 +213,7 @@ func (l *lookout) restartFalsified(n *node) {
 	if err != nil || !n.falsified {
 		l.t.Fatalf("the deposit is not in the journal of %s: %v", n.Name, err)
 	}
-	l.ready()
+	l.leader() // the node itself is not ready once its scrub has found the change
 }
 
 // falsify replaces a text of equal length in the receipts of a segment, and corrects their checksums. The node may append meanwhile.
