@@ -137,9 +137,10 @@ race: ## run the tests of the packages with concurrency below cmd with the race 
 	$(call detect-races,-short,$(LONG),/cmd/|/deploy/|$(PURE))
 
 # The gate has time only for the plain tests, and for a few committees on real sockets (SAMPLE).
-# CLOCKS are tests that simulate long waits for the time.
+# CLOCKS are tests that simulate long waits for the time. HEAVY ones take the detector over ten seconds each.
 CLOCKS = OutageOfMajorityNeedsNoWait|LiveJumpOfMajority|ConfirmedTimeEndsWait|RestartAfterLongOutage|LastingJumpIsFollowed|AllBootAheadForSeconds
-SLOW   = ^(Test|Fuzz)System|^Test(BooksF|LogReachesItsByteLimit|ReaderKeepsToMaxTail|IdentityWindow|RegistrationLimits|OneSnapshotIsEnough|$(CLOCKS))
+HEAVY  = (New|Returning)NodeGetsASnapshotThatOthersCanConfirm|ForkHaltsCommittee|OneFollowerWithABadLink|ForwardWithoutAnswer|ReplacementOfACompleteNode
+SLOW   = ^(Test|Fuzz)System|^Test(BooksF|LogReachesItsByteLimit|ReaderKeepsToMaxTail|IdentityWindow|RegistrationLimits|OneSnapshotIsEnough|$(CLOCKS)|$(HEAVY))
 SAMPLE = ^TestSystem(KillLeader|ReadingToReceipt|AgentsAttest|Approvals|FollowThroughLeaderChanges)$$
 .PHONY: race-quick
 race-quick: ## run the quick tests of consensus and API with the race detector
