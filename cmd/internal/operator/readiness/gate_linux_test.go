@@ -18,7 +18,7 @@ import (
 const idleSteps = `#!/usr/bin/env bash
 case $1 in
 replay) echo "cafe  tallyvault-linux-amd64" >"$SCRATCH/replay.programs" ;;
-dashboards) [[ -z $STARTED ]] || read -r <"$STARTED"; exit "${DASHBOARDS:-0}" ;;
+drills) [[ -z $STARTED ]] || read -r <"$STARTED"; exit "${DRILLS:-0}" ;;
 fuzz) [[ -z $STARTED ]] || (echo >"$STARTED"; sleep 120); echo "$SAYS"; exit "${STATUS:-0}" ;;
 compat) echo SKIPPED ;;
 esac
@@ -79,7 +79,7 @@ func TestSystemGateWritesItsReport(t *testing.T) {
 		{"without public data", "", "TALLYVAULT_TESTDATA= SAYS=SKIPPED:TALLYVAULT_TESTDATA", 0, whole, Green, "11 of 11 steps passed, without public data", "Without public data"},
 		{"a check without its tool", "", "SAYS=SKIPPED:gcc", 3, whole, Red, "fuzz (SKIPPED:gcc)", "No release can rest on it without: fuzz"},
 		{"a failure", "", "STATUS=7", 1, whole, Red, "fuzz (it printed nothing), production (an earlier step failed) and race (an earlier step failed)", "make gate STEPS=fuzz"},
-		{"a failure beside another step", "", "DASHBOARDS=7", 1, whole, Red, "dashboards (it printed nothing), drills (an earlier step failed), fuzz (an earlier step failed)", "make gate STEPS=dashboards"},
+		{"a failure beside another step", "", "DRILLS=7", 1, whole, Red, "drills (it printed nothing), fuzz (an earlier step failed), production (an earlier step failed)", "make gate STEPS=drills"},
 		{"one step", "lint", "", 0, part, Red, "names no tested program", "These steps passed: lint"},
 		{"a selection", "fuzz=./fsm gate", "", 0, part, Red, "10 of 11 steps passed These did not pass: fuzz (only ./fsm).", "without: fuzz"},
 		{"an unknown step", "lnt", "", 2, "", "", "", `There is no step "lnt"`},
@@ -120,8 +120,8 @@ func TestSystemFailedGateLeavesNoProcess(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer alive.Close()
-	gate := exec.Command(filepath.Join(clone, ".ci/gate"), "dashboards", "fuzz")
-	gate.Env, gate.ExtraFiles = append(os.Environ(), "DASHBOARDS=7", "STARTED="+started), []*os.File{inherited}
+	gate := exec.Command(filepath.Join(clone, ".ci/gate"), "drills", "fuzz")
+	gate.Env, gate.ExtraFiles = append(os.Environ(), "DRILLS=7", "STARTED="+started), []*os.File{inherited}
 	out, _ := gate.CombinedOutput()
 	inherited.Close()
 	if status := gate.ProcessState.ExitCode(); status != 1 {

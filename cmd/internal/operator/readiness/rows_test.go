@@ -291,7 +291,7 @@ func TestRows(t *testing.T) {
 		}, Green, "10 of 10 steps passed"},
 		{"gate", "without production", step("production", "skipped"), Red, "production"},
 		{"gate", "a skipped step", step("fuzz", "skipped"), Red, "fuzz"},
-		{"gate", "a missing step", func(s *Snapshot) { s.Gate.Steps = s.Gate.Steps[1:] }, Red, "lint"},
+		{"gate", "a missing step", func(s *Snapshot) { s.Gate.Steps = s.Gate.Steps[1:] }, Red, "alerts"},
 		{"gate", "a failed step of a later release", func(s *Snapshot) { s.Gate.Result = "failed" }, Red, "failed"},
 	} {
 		t.Run(c.row+"/"+c.what, func(t *testing.T) {
