@@ -103,22 +103,25 @@ test: ## run the tests that need nothing but Go and start no node process
 # are such tests; in other packages their names begin with TestSystem or FuzzSystem. They often wait, so both kinds run side by side.
 # The full run has bounds on real time, so it runs each package of the former kind alone. The guards of
 # releases have their own targets. If you change this selection, change makeSystem in deploy/archtest too.
+# Most tests of the package cluster run one after the other. The many processes of the others would starve them, so those give way.
 PACKAGES ?= ./...
 TEST_FILES = go list -f '{{.ImportPath}} {{.TestGoFiles}} {{.XTestGoFiles}}'
 BUILT      = TALLYVAULT_TEST_PROGRAM='$(CURDIR)/bin/tallyvault'
 SYSTEM     = CGO_ENABLED=0 $(BUILT) $(GOTEST) -tags system -count 1 -timeout 20m
 .PHONY: system
 system: build ## run the system tests of PACKAGES (all): real nodes, and other programs than Go
-	@set -euo pipefail; plain=$$($(TEST_FILES) $(PACKAGES)); apart=; beside=; \
+	@set -euo pipefail; plain=$$($(TEST_FILES) $(PACKAGES)); apart=; beside=; serial=; \
 	tagged=$$($(TEST_FILES) -tags system $(PACKAGES)); \
 	for package in $$(grep -vxF "$$plain" <<<"$$tagged" | cut -d' ' -f1 | grep -v '/cmd/systemtest/compat$$'); do \
-		if [[ $$package == */cmd/systemtest/* ]]; then apart+=" $$package"; else beside+=" $$package"; fi; \
+		if [[ $$package == */cmd/systemtest/* ]]; then apart+=" $$package"; \
+		elif [[ $$package == */tallyvault/cluster ]]; then serial=$$package; else beside+=" $$package"; fi; \
 	done; \
-	named() { [[ -z $$beside ]] || $(SYSTEM) "$$@" -run '^(Test|Fuzz)System' $$beside; }; \
+	named() { [[ -z $$1 ]] || $(SYSTEM) "$${@:2}" -run '^(Test|Fuzz)System' $$1; }; \
 	whole() { [[ -z $$apart ]] || $(SYSTEM) "$$@" $$apart; }; \
-	if [[ $${TALLYVAULT_TEST_FULL:-} == 1 ]]; then named; whole -p 1; exit; fi; \
-	named -p 3 & status=0; whole -p 2 || status=$$?; \
-	wait $$!; exit $$status
+	if [[ $${TALLYVAULT_TEST_FULL:-} == 1 ]]; then named "$$serial$$beside"; whole -p 1; exit; fi; \
+	named "$$serial" & first=$$!; named "$$beside" -p 2 -exec 'nice -n 5' & second=$$!; \
+	status=0; whole -p 2 -exec 'nice -n 5' || status=$$?; \
+	wait $$first || status=$$?; wait $$second || status=$$?; exit $$status
 
 # Go 1.26's race detector crashes in testing/synctest if there is more than one processor: two
 # goroutines that read expired timers at the same time share one context of the detector. So
